@@ -24,7 +24,7 @@
 /* The tag of a way that holds the addresses of the flow before it. */
 #define TAG_V6_ADDRESSES 1
 
-/* The node computes the same bucket, in FlowPlaces. */
+/* The node computes the same bucket, in FlowBuckets. */
 static __always_inline struct flow_home flow_home(const struct settings *settings, __u8 family, const __be32 *client,
 						  __be16 port, __u8 protocol)
 {

@@ -3,7 +3,7 @@ package io.weir;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.weir.admin.Refusal;
+import io.weir.admin.HttpError;
 import io.weir.admin.metrics.Metrics.Format;
 import io.weir.admin.metrics.ReloadCounts;
 import io.weir.config.ConfigException;
@@ -131,12 +131,12 @@ class RefusedReloadTest extends ReloadFixture {
     void a_refused_request_is_counted_but_only_a_refused_file_raises_reload_failed() {
         AdminReload admin = new AdminReload(reload, new ConfigSource(file, false));
 
-        assertThatThrownBy(() -> admin.sent(Map.of("proxies", 5), false)).isInstanceOf(Refusal.class);
+        assertThatThrownBy(() -> admin.sent(Map.of("proxies", 5), false)).isInstanceOf(HttpError.class);
         assertThat(count(ReloadCounts.Result.REFUSED)).isEqualTo("1");
         assertThat(metrics.text(Format.PROMETHEUS)).contains("lb_config_last_reload_successful 1\n");
 
         write(WEB, ":max-conections 5");
-        assertThatThrownBy(() -> admin.file(false)).isInstanceOf(Refusal.class);
+        assertThatThrownBy(() -> admin.file(false)).isInstanceOf(HttpError.class);
         assertThat(metrics.text(Format.PROMETHEUS)).contains("lb_config_last_reload_successful 0\n");
     }
 }

@@ -10,7 +10,7 @@ import io.weir.api.Operations;
 import io.weir.config.ConfigFile;
 import io.weir.engine.Snapshot;
 import io.weir.engine.facts.Event;
-import io.weir.engine.image.Tallies;
+import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
 import io.weir.model.Change;
 import io.weir.model.ControlPlane;
@@ -52,7 +52,7 @@ abstract class ReloadFixture {
     Path directory;
 
     final MemoryDataplane dataplane = new MemoryDataplane();
-    private final Engine engine = new Engine(dataplane, index -> 0, Tallies.NONE).start();
+    private final Engine engine = new Engine(dataplane, index -> 0, TargetCounters.NONE).start();
     final Operations operations = new EngineOperations(engine, new NoProbes(), () -> {});
     private final ReloadCounts counts = new ReloadCounts(0);
     final Metrics metrics = new Metrics(

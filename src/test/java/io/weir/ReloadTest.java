@@ -3,7 +3,7 @@ package io.weir;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.weir.admin.Refusal;
+import io.weir.admin.HttpError;
 import io.weir.admin.metrics.ReloadCounts;
 import io.weir.config.ConfigException;
 import io.weir.config.ConfigFile;
@@ -144,7 +144,7 @@ class ReloadTest extends ReloadFixture {
 
         assertThat(admin().sent(web(Map.of()), false).changes()).isEmpty();
         assertThatThrownBy(() -> admin().sent(web(Map.of("access-log", Map.of("path", log.toString()))), false))
-                .isInstanceOf(Refusal.class) // which is answered with 422
+                .isInstanceOf(HttpError.class) // which is answered with 422
                 .hasMessageStartingWith("settings.access-log.path: names " + log)
                 .hasMessageContaining("weir reload");
         assertThat(admin().sent(web(Map.of("udp-timeout-sec", 20)), false).changes())

@@ -1,7 +1,7 @@
 package io.weir.bench;
 
+import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.MapShape;
-import io.weir.dataplane.abi.OrderAbi;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.testing.Leftovers;
 import java.io.IOException;
@@ -121,7 +121,7 @@ final class ManyConnections implements Part {
     private static void requireHeld(WeirProcess weir, int connections) throws IOException {
         try (BpfMap state = new PinnedMaps(weir.pins()).open(MapShape.SHADOW_STATE);
                 Arena arena = Arena.ofConfined()) {
-            long held = OrderAbi.ShadowState.ALL.get(state.element(arena));
+            long held = FlowCommandAbi.ShadowState.ALL.get(state.element(arena));
             if (held < connections) {
                 throw new IllegalStateException(
                         "the node is ready with " + held + " of " + connections + " connections");

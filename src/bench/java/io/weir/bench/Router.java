@@ -1,7 +1,7 @@
 package io.weir.bench;
 
 import io.weir.linux.NetworkNamespace;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.testing.Namespaces;
 import java.nio.file.Path;
 import java.util.List;
@@ -123,7 +123,7 @@ final class Router implements AutoCloseable {
 
     /** The index of an interface. Call it inside the namespace. */
     static int index(String name) {
-        return Interfaces.index(name).orElseThrow(() -> new IllegalStateException("no interface " + name));
+        return NetworkInterfaces.index(name).orElseThrow(() -> new IllegalStateException("no interface " + name));
     }
 
     /** The MAC of an interface. Call it inside the namespace. */

@@ -1,6 +1,6 @@
 package io.weir.bench;
 
-import io.weir.cluster.link.Callee;
+import io.weir.cluster.link.DialTarget;
 import io.weir.cluster.link.Identity;
 import io.weir.cluster.link.Keyring;
 import io.weir.cluster.link.LinkKind;
@@ -65,7 +65,7 @@ public final class SealedLinks {
                 Links from = links("from", keys, new AtomicLong())) {
             to.start();
             OutgoingLink link = from.keep(
-                    Callee.at(new PeerAddress("127.0.0.1", to.port())), LinkKind.FLOWS, new OutgoingLink.Listener() {
+                    DialTarget.at(new PeerAddress("127.0.0.1", to.port())), LinkKind.FLOWS, new OutgoingLink.Listener() {
                         @Override
                         public void up(Identity peer) {
                             up.countDown();

@@ -12,7 +12,7 @@ import io.weir.dataplane.abi.ServiceAbi;
 import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.abi.TargetAbi;
 import io.weir.dataplane.abi.VipFilter;
-import io.weir.dataplane.flows.FlowOrders;
+import io.weir.dataplane.flows.FlowCommands;
 import io.weir.dataplane.flows.OwnFlowTable;
 import io.weir.dataplane.flows.ShadowTable;
 import io.weir.dataplane.maps.BpfObjects;
@@ -59,7 +59,7 @@ final class WeirTables implements AutoCloseable {
     private final Arena arena = Arena.ofShared();
     private final Wire wire;
     private final int protocol;
-    private final List<FlowOrders> orders = new ArrayList<>();
+    private final List<FlowCommands> orders = new ArrayList<>();
 
     /**
      * The interfaces, next hops and clock.
@@ -124,7 +124,7 @@ final class WeirTables implements AutoCloseable {
 
     /** @param proxies names by number */
     OwnFlows ownFlows(Map<Integer, String> proxies) {
-        FlowOrders own = new FlowOrders(objects);
+        FlowCommands own = new FlowCommands(objects);
         orders.add(own);
         return OwnFlowTable.of(objects, own, wire.hz(), () -> proxies);
     }
@@ -342,7 +342,7 @@ final class WeirTables implements AutoCloseable {
 
     @Override
     public void close() {
-        orders.forEach(FlowOrders::close);
+        orders.forEach(FlowCommands::close);
         objects.close();
         arena.close();
     }

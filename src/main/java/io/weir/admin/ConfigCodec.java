@@ -15,11 +15,11 @@ import java.util.function.Supplier;
  * string keys, lists, strings, numbers, booleans, and {@code Optional}s, of which an empty one is null. Any other value is
  * written as its text.
  *
- * <p>Methods that read throw {@link Refusal} with all errors.
+ * <p>Methods that read throw {@link HttpError} with all errors.
  */
 public interface ConfigCodec {
 
-    /** Turns the errors of a configuration that some work finds into a {@link Refusal}. */
+    /** Turns the errors of a configuration that some work finds into a {@link HttpError}. */
     <T> T checked(Supplier<T> work);
 
     /** JSON schemas of a configuration and its parts, by name; they refer to each other as those of an OpenAPI document. */

@@ -99,7 +99,7 @@ public record ManagedNode(
         void end();
     }
 
-    /** Replaces the whole running configuration. Both methods throw {@link Refusal}; nothing has changed then. */
+    /** Replaces the whole running configuration. Both methods throw {@link HttpError}; nothing has changed then. */
     public interface Reload {
 
         /**

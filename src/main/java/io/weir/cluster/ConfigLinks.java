@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cluster;
 
-import io.weir.cluster.link.Callee;
+import io.weir.cluster.link.DialTarget;
 import io.weir.cluster.link.Identity;
 import io.weir.cluster.link.LinkKind;
 import io.weir.cluster.link.Links;
@@ -51,7 +51,7 @@ public final class ConfigLinks {
                 && frame.length <= LinkKind.CONFIG.frameBytes()
                 && membership
                         .addressOf(peer)
-                        .map(there -> links.send(Callee.node(peer, there), LinkKind.CONFIG, frame))
+                        .map(there -> links.send(DialTarget.node(peer, there), LinkKind.CONFIG, frame))
                         .orElse(false);
     }
 

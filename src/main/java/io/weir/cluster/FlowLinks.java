@@ -1,6 +1,6 @@
 package io.weir.cluster;
 
-import io.weir.cluster.link.Callee;
+import io.weir.cluster.link.DialTarget;
 import io.weir.cluster.link.Identity;
 import io.weir.cluster.link.LinkKind;
 import io.weir.cluster.link.Links;
@@ -63,7 +63,7 @@ final class FlowLinks implements AutoCloseable {
 
     private void dial(NodeId node, Route route) {
         route.link =
-                Optional.of(links.keep(Callee.node(node, route.address), LinkKind.FLOWS, new OutgoingLink.Listener() {
+                Optional.of(links.keep(DialTarget.node(node, route.address), LinkKind.FLOWS, new OutgoingLink.Listener() {
                     @Override
                     public void up(Identity peer) {
                         isUp(node, route, peer);

@@ -3,7 +3,7 @@ package io.weir.cluster;
 import io.scalecube.cluster.membership.MembershipProtocolImpl;
 import io.scalecube.cluster.transport.api.Message;
 import io.scalecube.cluster.transport.api.Transport;
-import io.weir.cluster.link.Callee;
+import io.weir.cluster.link.DialTarget;
 import io.weir.cluster.link.LinkKind;
 import io.weir.cluster.link.Links;
 import io.weir.cluster.link.PeerAddress;
@@ -98,7 +98,7 @@ final class LinkTransport implements Transport {
         return Mono.fromRunnable(() -> {
             byte[] bytes = codec.bytes(message);
             if (MembershipProtocolImpl.SYNC.equals(message.qualifier()) && message.correlationId() == null) {
-                missing.get().forEach(peer -> links.send(Callee.at(peer), LinkKind.CONTROL, bytes));
+                missing.get().forEach(peer -> links.send(DialTarget.at(peer), LinkKind.CONTROL, bytes));
             }
             if (!to.equals(MISSING)) {
                 send(parse(to), bytes);
@@ -111,7 +111,7 @@ final class LinkTransport implements Transport {
         if (own.toString().equals(address)) {
             return; // a VIP or name of this node
         }
-        if (stopped || !links.send(Callee.at(own), LinkKind.CONTROL, bytes)) {
+        if (stopped || !links.send(DialTarget.at(own), LinkKind.CONTROL, bytes)) {
             throw new IllegalStateException("no room for a message to " + to);
         }
     }

@@ -2,7 +2,7 @@ package io.weir.cluster;
 
 import io.scalecube.cluster.membership.MemberStatus;
 import io.weir.cluster.MessageAllowlist.Sighting;
-import io.weir.cluster.link.Callee;
+import io.weir.cluster.link.DialTarget;
 import io.weir.cluster.link.Identity;
 import io.weir.cluster.link.Keyring;
 import io.weir.cluster.link.LinkHandler;
@@ -235,7 +235,7 @@ public final class Membership implements AutoCloseable {
      */
     public boolean sendFacts(NodeId peer, byte[] frame) {
         return addressOf(peer)
-                .map(there -> links.send(Callee.node(peer, there), LinkKind.FACTS, frame))
+                .map(there -> links.send(DialTarget.node(peer, there), LinkKind.FACTS, frame))
                 .orElse(false);
     }
 

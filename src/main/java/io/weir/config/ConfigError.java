@@ -1,6 +1,6 @@
 package io.weir.config;
 
-import io.weir.config.edn.Finding;
+import io.weir.config.edn.ConfigFinding;
 
 /**
  * One error in a configuration.
@@ -13,6 +13,6 @@ public record ConfigError(String path, int line, String message) {
 
     /** One line, as compilers write it: {@code config.edn:12: path: message}. */
     public String render(String fileName) {
-        return new Finding(path, line, message).render(fileName);
+        return new ConfigFinding(path, line, message).render(fileName);
     }
 }

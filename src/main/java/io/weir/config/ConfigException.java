@@ -1,6 +1,6 @@
 package io.weir.config;
 
-import io.weir.config.edn.Finding;
+import io.weir.config.edn.ConfigFinding;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -22,7 +22,7 @@ public final class ConfigException extends RuntimeException {
         this.errors = List.copyOf(errors);
     }
 
-    static ConfigException of(String fileName, List<Finding> errors) {
+    static ConfigException of(String fileName, List<ConfigFinding> errors) {
         return new ConfigException(
                 fileName,
                 errors.stream()

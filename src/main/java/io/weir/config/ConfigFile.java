@@ -1,20 +1,20 @@
 package io.weir.config;
 
+import io.weir.config.edn.ConfigFinding;
+import io.weir.config.edn.ConfigFindings;
 import io.weir.config.edn.Edn;
 import io.weir.config.edn.EdnReader;
-import io.weir.config.edn.Finding;
-import io.weir.config.edn.Findings;
 import io.weir.config.edn.Lines;
-import io.weir.config.edn.Mistyped;
 import io.weir.config.edn.OtherFormat;
 import io.weir.config.edn.Paths;
+import io.weir.config.edn.SyntaxHints;
 import io.weir.config.keys.ListenKeys;
 import io.weir.config.keys.PrefixFiles;
 import io.weir.config.keys.ProxyKeys;
 import io.weir.config.keys.SettingsKeys;
 import io.weir.config.lint.Contradictions;
 import io.weir.config.lint.Exposures;
-import io.weir.config.lint.Ineffective;
+import io.weir.config.lint.IneffectiveSettings;
 import io.weir.config.schema.Kind;
 import io.weir.config.schema.Section;
 import io.weir.config.schema.Value;
@@ -121,7 +121,7 @@ public final class ConfigFile {
             return read(document, fileName);
         } catch (ConfigException wrong) { // {"a":null} is valid EDN, too: a string and a keyword
             throw OtherFormat.in(text)
-                    .or(() -> Lines.openString(document).map(line -> new Finding("", line, Mistyped.QUOTE)))
+                    .or(() -> Lines.openString(document).map(line -> new ConfigFinding("", line, SyntaxHints.QUOTE)))
                     .map(error -> ConfigException.of(fileName, List.of(error)))
                     .orElse(wrong);
         }
@@ -134,14 +134,14 @@ public final class ConfigFile {
             throw ConfigException.of(
                     fileName,
                     List.of(OtherFormat.in(text)
-                            .orElseGet(() -> new Finding("", wrong.line(), String.valueOf(wrong.getMessage())))));
+                            .orElseGet(() -> new ConfigFinding("", wrong.line(), String.valueOf(wrong.getMessage())))));
         }
     }
 
     /** @param fileName the prefix of errors; empty if there is no file */
     static ConfigFile read(Edn document, String fileName) {
         Lines lines = Lines.of(document);
-        Findings findings = new Findings();
+        ConfigFindings findings = new ConfigFindings();
         Desired desired = decode(new Value(document, "", findings), lines);
         if (!findings.errors().isEmpty()) {
             throw ConfigException.of(fileName, findings.errors());
@@ -195,7 +195,7 @@ public final class ConfigFile {
      * @param messages one for each path; at least one
      */
     public ConfigException wrong(Map<String, String> messages) {
-        Findings findings = new Findings();
+        ConfigFindings findings = new ConfigFindings();
         messages.forEach((path, message) -> findings.add(path, lines.of(path), message));
         return ConfigException.of(name, findings.errors());
     }
@@ -203,7 +203,7 @@ public final class ConfigFile {
     /** What has no effect, or probably another one than was meant, and what lets others read or steer the node, one line each. */
     public List<String> warnings() {
         return Stream.concat(
-                        Ineffective.in(desired, hosts(), lines).stream(),
+                        IneffectiveSettings.in(desired, hosts(), lines).stream(),
                         Exposures.in(desired, path, FileAccess::of, lines).stream())
                 .map(warning -> warning.render(name))
                 .toList();
@@ -217,8 +217,8 @@ public final class ConfigFile {
                                         "with :revisions true, its proxies and common settings are only the first revision: 'weir apply' and 'weir edit' change them")
                                 .filter(_ -> desired.settings().revisions()
                                         && !desired.proxies().isEmpty()),
-                        Ineffective.quicNotes(desired),
-                        Ineffective.weightNotes(desired))
+                        IneffectiveSettings.quicNotes(desired),
+                        IneffectiveSettings.weightNotes(desired))
                 .flatMap(notes -> notes)
                 .toList();
     }
@@ -260,8 +260,8 @@ public final class ConfigFile {
      * @throws ConfigException with each setting that is not safe, or for which the data path or the heap has no room
      */
     public Desired runnable() {
-        List<Finding> refusals = new ArrayList<>(RunConditions.violated(desired, lines));
-        HeapNeed.shortage(desired, 0, Heap.LIMIT).ifPresent(why -> refusals.add(new Finding("", 0, why)));
+        List<ConfigFinding> refusals = new ArrayList<>(RunConditions.violated(desired, lines));
+        HeapNeed.shortage(desired, 0, Heap.LIMIT).ifPresent(why -> refusals.add(new ConfigFinding("", 0, why)));
         if (!refusals.isEmpty()) {
             throw ConfigException.of(name, refusals);
         }

@@ -1,6 +1,6 @@
 package io.weir.config;
 
-import io.weir.config.edn.Findings;
+import io.weir.config.edn.ConfigFindings;
 import io.weir.config.edn.PlainTree;
 import io.weir.config.keys.ControlKeys;
 import io.weir.config.keys.GroupKind;
@@ -103,7 +103,7 @@ public final class ConfigParts {
     }
 
     private static <T> T read(Object tree, Reader<T> reader) {
-        Findings findings = new Findings();
+        ConfigFindings findings = new ConfigFindings();
         Optional<T> read = reader.read(new Value(PlainTree.edn(tree), "", findings));
         if (read.isEmpty() || !findings.errors().isEmpty()) {
             throw ConfigException.of("", findings.errors());

@@ -1,7 +1,7 @@
 package io.weir.config;
 
+import io.weir.config.edn.ConfigFindings;
 import io.weir.config.edn.Edn;
-import io.weir.config.edn.Findings;
 import io.weir.config.keys.ListenKeys;
 import io.weir.config.keys.TargetKeys;
 import io.weir.config.schema.Kind;
@@ -40,7 +40,7 @@ public record Flags(List<String> interfaces, int port, String target) {
      * @throws ConfigException with all errors; their paths are the names of the options
      */
     public Desired desired() {
-        Findings findings = new Findings();
+        ConfigFindings findings = new ConfigFindings();
         if (interfaces.isEmpty()) {
             findings.add("--interface", 0, "is missing; name the interface to listen on, such as --interface eth0");
         }

@@ -1,7 +1,7 @@
 package io.weir.config;
 
-import io.weir.config.edn.Finding;
-import io.weir.config.edn.Findings;
+import io.weir.config.edn.ConfigFinding;
+import io.weir.config.edn.ConfigFindings;
 import io.weir.config.edn.Lines;
 import io.weir.config.edn.Paths;
 import io.weir.model.Cluster;
@@ -20,22 +20,22 @@ public final class RunConditions {
      * @throws ConfigException with each setting that is not safe, or for which the data path has no room
      */
     public static Desired require(Desired desired) {
-        List<Finding> refusals = violated(desired, Lines.NONE);
+        List<ConfigFinding> refusals = violated(desired, Lines.NONE);
         if (!refusals.isEmpty()) {
             throw ConfigException.of("", refusals);
         }
         return desired;
     }
 
-    static List<Finding> violated(Desired desired, Lines lines) {
-        Findings findings = new Findings();
+    static List<ConfigFinding> violated(Desired desired, Lines lines) {
+        ConfigFindings findings = new ConfigFindings();
         sealed(desired.settings().control().cluster(), lines, findings);
         roomForSniRoutes(desired, lines, findings);
         return findings.errors();
     }
 
     /** Names the first route that has no room. */
-    private static void roomForSniRoutes(Desired desired, Lines lines, Findings findings) {
+    private static void roomForSniRoutes(Desired desired, Lines lines, ConfigFindings findings) {
         int room = SniRoute.MAX_ROUTES;
         for (int i = 0; i < desired.proxies().size() && room >= 0; i++) {
             int routes = desired.proxies().get(i).sniRoutes().size();
@@ -52,7 +52,7 @@ public final class RunConditions {
     }
 
     /** The published examples have neither a keyring nor {@code :insecure}. They are valid, but not safe to run. */
-    private static void sealed(Cluster cluster, Lines lines, Findings findings) {
+    private static void sealed(Cluster cluster, Lines lines, ConfigFindings findings) {
         boolean open = cluster.keyringFile().isEmpty() && !cluster.insecure();
         if (cluster.enabled() && open && !cluster.bindAddress().isLoopback()) {
             String path = "settings.cluster.bind-address";

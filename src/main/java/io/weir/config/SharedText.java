@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config;
 
+import io.weir.config.edn.ConfigFindings;
 import io.weir.config.edn.Edn;
 import io.weir.config.edn.EdnReader;
-import io.weir.config.edn.Findings;
 import io.weir.config.edn.Span;
 import io.weir.config.keys.PrefixFiles;
 import io.weir.config.keys.SettingsKeys;
@@ -100,7 +100,7 @@ public final class SharedText {
         if (!(ConfigFile.document(text, name, Heap.MAX_VALUES) instanceof Edn.Table document)) {
             return ConfigFile.read(text, name);
         }
-        Findings findings = new Findings();
+        ConfigFindings findings = new ConfigFindings();
         if (document.find(PROXIES).isEmpty()) {
             findings.add(PROXIES, document.line(), "is missing; write a vector of proxies");
         }
@@ -165,7 +165,7 @@ public final class SharedText {
         return new Edn.Table(entries, document.line());
     }
 
-    private static void refuseForeignFiles(Edn value, Optional<Path> lists, Set<String> supplied, Findings findings) {
+    private static void refuseForeignFiles(Edn value, Optional<Path> lists, Set<String> supplied, ConfigFindings findings) {
         if (value instanceof Edn.Vector vector) {
             vector.items().forEach(item -> refuseForeignFiles(item, lists, supplied, findings));
         } else if (value instanceof Edn.Table table) {

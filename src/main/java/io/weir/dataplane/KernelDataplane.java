@@ -8,11 +8,11 @@ import io.weir.dataplane.abi.Tunnel;
 import io.weir.dataplane.abi.VipFilter;
 import io.weir.dataplane.attach.Attachments;
 import io.weir.dataplane.attach.LostFrames;
+import io.weir.dataplane.attach.PacketDelayLoop;
 import io.weir.dataplane.attach.TcHook;
-import io.weir.dataplane.attach.WaitingLine;
-import io.weir.dataplane.flows.FlowEnding;
+import io.weir.dataplane.flows.FlowCommands;
+import io.weir.dataplane.flows.FlowDeletion;
 import io.weir.dataplane.flows.FlowEvents;
-import io.weir.dataplane.flows.FlowOrders;
 import io.weir.dataplane.flows.FlowTable;
 import io.weir.dataplane.flows.HalfOpenTargets;
 import io.weir.dataplane.flows.KernelFailures;
@@ -41,7 +41,7 @@ import io.weir.engine.image.ActiveFlows;
 import io.weir.engine.image.Dataplane;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.ServiceOptions;
-import io.weir.engine.image.Tallies;
+import io.weir.engine.image.TargetCounters;
 import io.weir.engine.image.Write;
 import io.weir.flow.OwnFlows;
 import io.weir.flow.persistence.PersistenceTable;
@@ -72,7 +72,7 @@ import org.slf4j.LoggerFactory;
  * The data path in this host's kernel: maps, programs and hooks, pinned so that they outlive the process. Opening takes over the
  * pins of an earlier process. After closing, the data path goes on forwarding.
  */
-public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, TrackedFlows {
+public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCounters, TrackedFlows {
 
     private static final Logger LOG = LoggerFactory.getLogger(KernelDataplane.class);
 
@@ -83,12 +83,12 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
     private final Settings settings;
     private final Counters counters;
     private final HalfOpenTargets halfOpen;
-    private final FlowOrders orders;
-    private final FlowEnding ending;
+    private final FlowCommands orders;
+    private final FlowDeletion ending;
     private final HostTables host;
     private final LostFrames lost;
-    private final WaitingLine waiting;
-    private final WaitingLine tick;
+    private final PacketDelayLoop waiting;
+    private final PacketDelayLoop tick;
     private final ShadowTargets shadowTargets;
     private final SourceNat sourceNat;
     private final List<String> hostChanges = new ArrayList<>();
@@ -113,17 +113,17 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
         this.counters = new Counters(loaded.objects()::map);
         tables.begin(this::addVipsOfFlows);
         this.halfOpen = new HalfOpenTargets(loaded.objects().map(MapShape.FLOWS), counters);
-        this.orders = new FlowOrders(loaded.objects());
-        this.ending = new FlowEnding(orders);
+        this.orders = new FlowCommands(loaded.objects());
+        this.ending = new FlowDeletion(orders);
         tables.settings().writeReplicates(Sizes.of(settings).shadows() > 0);
         if (Sizes.of(settings).shadows() == 0) {
             ShadowTable.forgetAll(loaded.objects(), orders, loaded.jiffies());
         }
         this.host = new HostTables(loaded.objects()::map);
         this.lost = LostFrames.watch(loaded.objects()::map);
-        this.waiting = new WaitingLine(WaitingLine.Use.FRAGMENTS, record, loaded.objects());
+        this.waiting = new PacketDelayLoop(PacketDelayLoop.Use.FRAGMENTS, record, loaded.objects());
         waiting.open();
-        this.tick = new WaitingLine(WaitingLine.Use.TICK, record, loaded.objects());
+        this.tick = new PacketDelayLoop(PacketDelayLoop.Use.TICK, record, loaded.objects());
         if (loaded.objects().maps().containsKey(MapShape.HELLOS)) {
             bindLate();
         }

@@ -3,10 +3,10 @@ package io.weir.dataplane;
 
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.Sizes;
+import io.weir.dataplane.host.DelayInterfaces;
 import io.weir.dataplane.host.HostRecord;
 import io.weir.dataplane.host.RoutesToTargets;
 import io.weir.dataplane.host.Sysctls;
-import io.weir.dataplane.host.WaitingInterfaces;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.dataplane.maps.ConfigTables;
 import io.weir.dataplane.maps.PortIndex;
@@ -150,7 +150,7 @@ final class SourceNat {
     private void followHost() {
         reviewPorts();
         route(targets);
-        tables.settings().writeRouteInterface(WaitingInterfaces.ROUTES.openForwarding(record));
+        tables.settings().writeRouteInterface(DelayInterfaces.ROUTES.openForwarding(record));
     }
 
     /** Flows get the ports that the kernel never gives to this host's own connections, so the two cannot collide. */

@@ -44,7 +44,7 @@ final class BucketRequests {
         }
 
         void add(long fingerprint, long now) {
-            int bucket = Fingerprint.bucket(fingerprint);
+            int bucket = FlowFingerprint.bucket(fingerprint);
             if (!buckets.get(bucket)) {
                 long then = now + (last.get(bucket) ? pause : shortest);
                 due = buckets.isEmpty() ? then : Math.min(due, then);
@@ -70,7 +70,7 @@ final class BucketRequests {
     }
 
     void missing(long fingerprint) {
-        wanted.set(Fingerprint.bucket(fingerprint));
+        wanted.set(FlowFingerprint.bucket(fingerprint));
     }
 
     void differing(BitSet buckets) {
@@ -78,7 +78,7 @@ final class BucketRequests {
     }
 
     void unknown(long fingerprint) {
-        unknown.set(Fingerprint.bucket(fingerprint));
+        unknown.set(FlowFingerprint.bucket(fingerprint));
     }
 
     void refused(long fingerprint, long now) {

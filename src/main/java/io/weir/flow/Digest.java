@@ -14,7 +14,7 @@ record Digest(int flows, long root) {
         long root = 0;
         for (int bucket = 0; bucket < sums.length; bucket++) {
             flows += counts[bucket];
-            root = Fingerprint.mix(root + sums[bucket] + counts[bucket]);
+            root = FlowFingerprint.mix(root + sums[bucket] + counts[bucket]);
         }
         return new Digest(flows, root);
     }

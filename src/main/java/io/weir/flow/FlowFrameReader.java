@@ -103,9 +103,9 @@ final class FlowFrameReader {
     }
 
     private static FlowFrame.BucketSums sums(FlowFrame.Head head, ByteBuffer frame) {
-        int[] counts = new int[Fingerprint.BUCKETS];
-        long[] sums = new long[Fingerprint.BUCKETS];
-        for (int bucket = 0; bucket < Fingerprint.BUCKETS; bucket++) {
+        int[] counts = new int[FlowFingerprint.BUCKETS];
+        long[] sums = new long[FlowFingerprint.BUCKETS];
+        for (int bucket = 0; bucket < FlowFingerprint.BUCKETS; bucket++) {
             counts[bucket] = count(frame);
             sums[bucket] = frame.getLong();
         }

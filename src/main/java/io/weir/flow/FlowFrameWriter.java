@@ -30,7 +30,7 @@ final class FlowFrameWriter {
     static final int NEWEST_VERSION = 6;
 
     static final int HEAD = 14;
-    static final int BITMAP = Fingerprint.BUCKETS / 8;
+    static final int BITMAP = FlowFingerprint.BUCKETS / 8;
     static final int BUCKET = 12;
 
     private FlowFrameWriter() {}
@@ -102,8 +102,8 @@ final class FlowFrameWriter {
     }
 
     private static byte[] buckets(FlowFrame.BucketSums sums) {
-        ByteBuffer frame = header(FlowFrameType.BUCKET_SUMS, sums.head(), BUCKET * Fingerprint.BUCKETS);
-        for (int bucket = 0; bucket < Fingerprint.BUCKETS; bucket++) {
+        ByteBuffer frame = header(FlowFrameType.BUCKET_SUMS, sums.head(), BUCKET * FlowFingerprint.BUCKETS);
+        for (int bucket = 0; bucket < FlowFingerprint.BUCKETS; bucket++) {
             frame.putInt(sums.counts()[bucket]).putLong(sums.sums()[bucket]);
         }
         return frame.array();

@@ -61,7 +61,7 @@ final class FlowOwners {
 
     /** The flow's bucket among this node's own flows. */
     int ownBucket(FlowRecord flow) {
-        return Fingerprint.bucket(carried.flows().of(flow));
+        return FlowFingerprint.bucket(carried.flows().of(flow));
     }
 
     /** This node gives a flow up to a peer. */

@@ -193,7 +193,7 @@ final class OutgoingStream {
     }
 
     void walked(FlowRecord flow, long fingerprint, long now) {
-        if (isSyncing() && own.shows(flow) && walkedBuckets.get(Fingerprint.bucket(fingerprint))) {
+        if (isSyncing() && own.shows(flow) && walkedBuckets.get(FlowFingerprint.bucket(fingerprint))) {
             add(true, flow, now);
         }
     }

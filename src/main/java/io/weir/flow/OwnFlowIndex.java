@@ -15,25 +15,25 @@ final class OwnFlowIndex {
 
     static final BitSet ALL = BitSet.valueOf(allOnes());
 
-    private final Fingerprints flows;
+    private final FlowFingerprintSet flows;
 
     /** Those of {@link #flows} that are not plain, by their kinds. They are subtracted for peers that cannot hold them. */
-    private final Map<FlowKind, Fingerprints> special = new EnumMap<>(FlowKind.class);
+    private final Map<FlowKind, FlowFingerprintSet> special = new EnumMap<>(FlowKind.class);
 
     /** Made once, because making it for each flow would cost more than noting the flow. */
-    private final Function<FlowKind, Fingerprints> makeSpecial;
+    private final Function<FlowKind, FlowFingerprintSet> makeSpecial;
 
     /** By the ordinals of the kinds. */
     private final long[] opened = new long[FlowKind.values().length];
 
-    /** @param secret see {@link Fingerprint} */
+    /** @param secret see {@link FlowFingerprint} */
     OwnFlowIndex(long secret) {
-        this.flows = new Fingerprints(secret);
-        this.makeSpecial = _ -> new Fingerprints(secret);
+        this.flows = new FlowFingerprintSet(secret);
+        this.makeSpecial = _ -> new FlowFingerprintSet(secret);
     }
 
     private static long[] allOnes() {
-        long[] words = new long[Fingerprint.BUCKETS / Long.SIZE];
+        long[] words = new long[FlowFingerprint.BUCKETS / Long.SIZE];
         Arrays.fill(words, -1);
         return words;
     }
@@ -52,7 +52,7 @@ final class OwnFlowIndex {
 
     private void removeSpecial(long fingerprint) {
         if (!special.isEmpty()) {
-            for (Fingerprints ofKind : special.values()) {
+            for (FlowFingerprintSet ofKind : special.values()) {
                 ofKind.remove(fingerprint);
             }
         }
@@ -79,7 +79,7 @@ final class OwnFlowIndex {
     /** Starts a walk over all flows. */
     void begin() {
         flows.begin();
-        special.values().forEach(Fingerprints::begin);
+        special.values().forEach(FlowFingerprintSet::begin);
     }
 
     /** Notes a flow in place of any other between the same ports. */
@@ -102,14 +102,14 @@ final class OwnFlowIndex {
         return flows.sweep(ALL);
     }
 
-    Fingerprints flows() {
+    FlowFingerprintSet flows() {
         return flows;
     }
 
     /** Called when the last peer is gone. */
     void clear() {
         flows.clear();
-        special.values().forEach(Fingerprints::clear);
+        special.values().forEach(FlowFingerprintSet::clear);
     }
 
     View viewOf(PeerLink peer) {
@@ -129,7 +129,7 @@ final class OwnFlowIndex {
             return holds.covers(flow.kind());
         }
 
-        private Stream<Fingerprints> hiddenKinds() {
+        private Stream<FlowFingerprintSet> hiddenKinds() {
             return special.entrySet().stream()
                     .filter(ofKind -> !holds.covers(ofKind.getKey()))
                     .map(Map.Entry::getValue);
@@ -137,7 +137,7 @@ final class OwnFlowIndex {
 
         /** Number of flows that the peer is not told of. */
         int hidden() {
-            return hiddenKinds().mapToInt(Fingerprints::size).sum();
+            return hiddenKinds().mapToInt(FlowFingerprintSet::size).sum();
         }
 
         /** Flows opened since the start. */
@@ -156,7 +156,7 @@ final class OwnFlowIndex {
         int[] counts() {
             int[] counts = flows.counts();
             hiddenKinds()
-                    .map(Fingerprints::counts)
+                    .map(FlowFingerprintSet::counts)
                     .forEach(hidden -> Arrays.setAll(counts, bucket -> counts[bucket] - hidden[bucket]));
             return counts;
         }
@@ -164,7 +164,7 @@ final class OwnFlowIndex {
         long[] sums() {
             long[] sums = flows.sums();
             hiddenKinds()
-                    .map(Fingerprints::sums)
+                    .map(FlowFingerprintSet::sums)
                     .forEach(hidden -> Arrays.setAll(sums, bucket -> sums[bucket] ^ hidden[bucket]));
             return sums;
         }

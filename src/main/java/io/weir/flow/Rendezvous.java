@@ -16,7 +16,7 @@ final class Rendezvous {
 
     /** @return whether this node is chosen; it takes part even if it is missing in {@code others} */
     static boolean isOwner(FlowRecord flow, NodeId self, Collection<NodeId> others) {
-        long fingerprint = Fingerprint.of(flow, NO_SECRET);
+        long fingerprint = FlowFingerprint.of(flow, NO_SECRET);
         long mine = weight(fingerprint, self);
         return others.stream().filter(other -> !other.equals(self)).noneMatch(other -> {
             long theirs = weight(fingerprint, other);
@@ -26,7 +26,7 @@ final class Rendezvous {
 
     private static long weight(long fingerprint, NodeId node) {
         // Without the target: nodes may know different targets for the flow.
-        return Fingerprint.mix(
-                Fingerprint.identity(fingerprint) + Fingerprint.mix(node.name().hashCode()));
+        return FlowFingerprint.mix(
+                FlowFingerprint.identity(fingerprint) + FlowFingerprint.mix(node.name().hashCode()));
     }
 }

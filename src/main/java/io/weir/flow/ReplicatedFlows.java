@@ -57,7 +57,7 @@ final class ReplicatedFlows {
     private final FlowOwners owners;
     private final Counts counts = new Counts();
     private long table;
-    private Fingerprints flows = new Fingerprints(0);
+    private FlowFingerprintSet flows = new FlowFingerprintSet(0);
     private BucketRequests requests = new BucketRequests();
     private BitSet announced = new BitSet();
 
@@ -142,7 +142,7 @@ final class ReplicatedFlows {
         }
         if (flows.secret() != hello.secret()) {
             flows.clear();
-            flows = new Fingerprints(hello.secret());
+            flows = new FlowFingerprintSet(hello.secret());
             hasOldShadows = shadows.count(owner) > 0;
         }
         requests = new BucketRequests();
@@ -273,7 +273,7 @@ final class ReplicatedFlows {
         List<FlowRecord> open = new ArrayList<>();
         List<FlowRecord> both = new ArrayList<>();
         List<FlowRecord> closed = new ArrayList<>();
-        for (int i : Fingerprint.lastOfEach(fingerprints)) { // only the last change of each flow matters
+        for (int i : FlowFingerprint.lastOfEach(fingerprints)) { // only the last change of each flow matters
             Change change = changes.get(i);
             if (!change.open()) {
                 closed.add(change.flow());

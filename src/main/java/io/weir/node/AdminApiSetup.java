@@ -60,7 +60,7 @@ public final class AdminApiSetup {
 
     static ManagedNode managedNode(
             Node node,
-            Participation participation,
+            VipReadiness participation,
             Optional<ManagedNode.Reload> reload,
             Configurations configurations) {
         return new ManagedNode(

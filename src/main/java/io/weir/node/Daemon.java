@@ -15,7 +15,7 @@ import io.weir.node.host.HeapWatch;
 import io.weir.node.host.HostObstacles;
 import io.weir.node.host.NodeSummary;
 import io.weir.node.host.SystemdNotifier;
-import io.weir.node.peers.KeptLists;
+import io.weir.node.peers.StoredClientLists;
 import io.weir.node.reload.AdminReload;
 import io.weir.node.reload.ConfigSource;
 import io.weir.node.reload.ConfigWatch;
@@ -46,7 +46,7 @@ public final class Daemon implements RunningNode {
     private final ReloadRecord record;
     private final ReloadRequests requests;
     private final Optional<ConfigWatch> watch;
-    private final Participation participation;
+    private final VipReadiness participation;
     private final HeapWatch heap;
 
     /** Set last, because it says that the node is ready. Reloads can come before. */
@@ -56,7 +56,7 @@ public final class Daemon implements RunningNode {
     public Daemon(Node node, RunRequest request) {
         Settings settings = request.desired().settings();
         this.node = node;
-        this.participation = new Participation(node, settings.pinPath());
+        this.participation = new VipReadiness(node, settings.pinPath());
         this.source = request.file()
                 .map(file -> new ConfigSource(
                         file,
@@ -113,7 +113,7 @@ public final class Daemon implements RunningNode {
     private void keepLists() {
         configuration()
                 .filter(desired -> source.isPresent() && !desired.settings().revisions())
-                .ifPresent(desired -> KeptLists.of(desired.settings().pinPath())
+                .ifPresent(desired -> StoredClientLists.of(desired.settings().pinPath())
                         .write(StoredList.usedBy(desired).values()));
     }
 

@@ -46,7 +46,7 @@ import io.weir.model.Settings;
 import io.weir.model.Settings.OnStop;
 import io.weir.model.Subscription;
 import io.weir.node.checks.TargetProbes;
-import io.weir.node.host.CheckDetours;
+import io.weir.node.host.DsrCheckRoutes;
 import io.weir.node.host.EndpointProbes;
 import io.weir.node.host.HeldVips;
 import io.weir.node.host.HostListeners;
@@ -72,8 +72,8 @@ import io.weir.node.peers.SharedConfiguration;
 import io.weir.node.peers.StoredRevisions;
 import io.weir.node.problems.ForwardingOff;
 import io.weir.node.problems.OutageWatch;
-import io.weir.node.problems.VipHoldings;
-import io.weir.node.state.StateKeeper;
+import io.weir.node.problems.VipOwnerRecord;
+import io.weir.node.state.StateStore;
 import io.weir.node.vip.VipWatch;
 import io.weir.policy.VipRole;
 import io.weir.stats.DataPathCounts;
@@ -105,7 +105,7 @@ public final class Node implements Operations {
     private final Optional<ClusterService> clusterService;
     private final KernelDataplane dataplane;
     private final Engine engine;
-    private final StateKeeper keeper;
+    private final StateStore keeper;
     private final TargetProbes probes;
     private final EngineOperations local;
     private volatile EngineOperations operations;
@@ -115,7 +115,7 @@ public final class Node implements Operations {
     private final DataPathCounts counts;
     private final Metrics metrics;
     private final VipWatch vips;
-    private final Pools pools;
+    private final PoolServices pools;
     private final Diagnosis diagnosis;
     private final OutageWatch outages = new OutageWatch(System::nanoTime);
     private final ForwardingOff forwarding = new ForwardingOff();
@@ -144,8 +144,8 @@ public final class Node implements Operations {
         Outbox peers = facts.<Outbox>map(shared -> shared).orElse(Outbox.NONE);
         this.engine = resources.add(new Engine(dataplane, dataplane, dataplane, peers), Engine::close);
         this.keeper = resources.add(
-                new StateKeeper(desired.settings().pinPath(), file, pins.isAdopted(), engine, facts),
-                StateKeeper::close);
+                new StateStore(desired.settings().pinPath(), file, pins.isAdopted(), engine, facts),
+                StateStore::close);
         Optional<Image> inherited = keeper.isInherited() ? Optional.of(dataplane.read()) : Optional.empty();
         engine.start();
         resources.add(new NoticeLog(engine.subscribe(NoticeLog.CAPACITY)), NoticeLog::close);
@@ -163,7 +163,7 @@ public final class Node implements Operations {
                 .add(new HostWatch(engine, HostView.ofKernel(), reported), HostWatch::close)
                 .start(targets(desired));
         this.probes = resources.add(
-                TargetProbes.over(engine, desired.settings().control(), new CheckDetours(dataplane.checks())::put),
+                TargetProbes.over(engine, desired.settings().control(), new DsrCheckRoutes(dataplane.checks())::put),
                 TargetProbes::close);
         this.local = new EngineOperations(engine, probes, keeper::flush);
         this.operations = local;
@@ -186,7 +186,7 @@ public final class Node implements Operations {
                 resources.add(dataplane.inspection(names), KernelInspection::close),
                 failures,
                 counts);
-        this.pools = resources.add(new Pools(engine, dataplane, clusterService), Pools::close);
+        this.pools = resources.add(new PoolServices(engine, dataplane, clusterService), PoolServices::close);
         this.vips = resources.add(
                 new VipWatch(
                         HeldVips.record(desired.settings().pinPath()),
@@ -333,7 +333,7 @@ public final class Node implements Operations {
 
     private void watchOutages(Path pinPath) {
         NodeOutages.connect(
-                outages, this, vips, counts, forwarding, new VipHoldings(HeldVips.holdings(pinPath), pins.isAdopted()));
+                outages, this, vips, counts, forwarding, new VipOwnerRecord(HeldVips.holdings(pinPath), pins.isAdopted()));
         resources.add(outages, OutageWatch::close).start();
     }
 
@@ -488,7 +488,7 @@ public final class Node implements Operations {
         return diagnosis;
     }
 
-    Pools pools() {
+    PoolServices pools() {
         return pools;
     }
 

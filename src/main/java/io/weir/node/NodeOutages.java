@@ -16,7 +16,7 @@ import io.weir.node.problems.ForwardingOff;
 import io.weir.node.problems.MissingVips;
 import io.weir.node.problems.OutageWatch;
 import io.weir.node.problems.PortShortage;
-import io.weir.node.problems.VipHoldings;
+import io.weir.node.problems.VipOwnerRecord;
 import io.weir.node.vip.VipWatch;
 import io.weir.stats.DataPathCounts;
 import java.util.List;
@@ -34,7 +34,7 @@ final class NodeOutages {
             VipWatch vips,
             DataPathCounts counts,
             ForwardingOff forwarding,
-            VipHoldings held) {
+            VipOwnerRecord held) {
         MissingVips missing = new MissingVips(HeldVips::speaksVrrp, UnansweredAddresses::ask, held);
         BackupTraffic backup = new BackupTraffic(counts);
         PortShortage ports = new PortShortage(counts);

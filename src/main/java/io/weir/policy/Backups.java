@@ -14,7 +14,7 @@ import java.util.function.Predicate;
 public record Backups(int minTargets, UseBackups use) {
 
     /** @param position of its target in the group; the addresses of a host name have the same */
-    public record Member(Candidate candidate, Doubt doubt, boolean isBackup, int position) {
+    public record Member(Candidate candidate, UnhealthyOrigin doubt, boolean isBackup, int position) {
         private int rank() {
             return candidate.has(Cause.FAILED_OVER) ? REPLACED + (isBackup ? 1 : 0) : isBackup ? BACKUP : ORDINARY;
         }
@@ -25,7 +25,7 @@ public record Backups(int minTargets, UseBackups use) {
 
         /** A mere doubt moves no traffic to a backup, because it may not come back. */
         private boolean canServe() {
-            return (doubt == Doubt.NONE ? admitted() : admitted().without(Cause.UNHEALTHY)).isSound();
+            return (doubt == UnhealthyOrigin.NONE ? admitted() : admitted().without(Cause.UNHEALTHY)).isSound();
         }
     }
 

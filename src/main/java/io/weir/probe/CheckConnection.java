@@ -41,7 +41,7 @@ final class CheckConnection implements AutoCloseable {
 
     private final Socket socket = new Socket();
     private final Tls tls;
-    private final Detours detours;
+    private final DsrCheckRouter detours;
     private final Duration timeout;
     private final long start = System.nanoTime();
     private final Future<?> deadline;
@@ -51,7 +51,7 @@ final class CheckConnection implements AutoCloseable {
     private Phase phase = Phase.CONNECT;
     private Optional<InetSocketAddress> destination = Optional.empty();
 
-    CheckConnection(Duration timeout, ScheduledExecutorService deadlines, Tls tls, Detours detours) {
+    CheckConnection(Duration timeout, ScheduledExecutorService deadlines, Tls tls, DsrCheckRouter detours) {
         this.tls = tls;
         this.detours = detours;
         this.timeout = timeout;
@@ -71,7 +71,7 @@ final class CheckConnection implements AutoCloseable {
 
     /** Connects as the proxy's clients do, and with TLS if the check's type has it. */
     Socket stream(Probe probe) throws IOException {
-        ClientWay way = probe.way();
+        ClientPath way = probe.way();
         if (way.detour().isPresent()) {
             socket.bind(new InetSocketAddress(0));
             detours.put(
@@ -101,17 +101,17 @@ final class CheckConnection implements AutoCloseable {
         stream(probe);
     }
 
-    Dialogue dialogue(Probe probe) throws IOException {
+    SendExpect dialogue(Probe probe) throws IOException {
         Socket stream = stream(probe);
         return dialogue(stream.getInputStream(), stream.getOutputStream());
     }
 
-    Dialogue dialogue(InputStream in, OutputStream out) {
-        return new Dialogue(out::write, in::read, this::hasExpired);
+    SendExpect dialogue(InputStream in, OutputStream out) {
+        return new SendExpect(out::write, in::read, this::hasExpired);
     }
 
     /** Datagrams go to the target's own address, also in direct server return. */
-    Dialogue datagrams(Probe probe) throws IOException {
+    SendExpect datagrams(Probe probe) throws IOException {
         DatagramSocket udp = new DatagramSocket();
         datagrams = Optional.of(udp);
         if (socket.isClosed()) { // the deadline has missed this socket
@@ -120,7 +120,7 @@ final class CheckConnection implements AutoCloseable {
         destination = Optional.of(address(probe.place()));
         udp.connect(destination.get());
         enter(Phase.DATAGRAM);
-        return new Dialogue(
+        return new SendExpect(
                 bytes -> udp.send(new DatagramPacket(bytes, bytes.length)),
                 buffer -> {
                     DatagramPacket packet = new DatagramPacket(buffer, buffer.length);
@@ -181,7 +181,7 @@ final class CheckConnection implements AutoCloseable {
         if (abandoned) {
             return new CheckResult.NotMade("health checks have ended");
         }
-        CheckResult result = expired && !(failure instanceof Dialogue.UnexpectedException)
+        CheckResult result = expired && !(failure instanceof SendExpect.UnexpectedException)
                 ? new CheckResult.Failed(
                         CheckError.TIMEOUT, elapsed(), phase.missed + " within " + timeout.toMillis() + " ms")
                 : FailureClassifier.classify(failure, phase, elapsed());

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.probe;
 
-import io.weir.probe.Dialogue.UnexpectedException;
+import io.weir.probe.SendExpect.UnexpectedException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -24,15 +24,15 @@ record DnsCheck() implements Check {
     @Override
     public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
         Optional<String> name = probe.check().options().query();
-        String id = Dialogue.bigEndian(ThreadLocalRandom.current().nextInt(), 2);
+        String id = SendExpect.bigEndian(ThreadLocalRandom.current().nextInt(), 2);
         String labels = name.stream()
                 .flatMap(text -> Stream.of(text.split("\\.")))
                 .map(label -> (char) label.length() + label)
                 .collect(Collectors.joining());
         String question = labels
                 + '\0'
-                + Dialogue.bigEndian(name.isPresent() ? TYPE_A : TYPE_NS, 2)
-                + Dialogue.bigEndian(CLASS_IN, 2);
+                + SendExpect.bigEndian(name.isPresent() ? TYPE_A : TYPE_NS, 2)
+                + SendExpect.bigEndian(CLASS_IN, 2);
         int code = connection
                         .datagrams(probe)
                         .send(id + RECURSIVE_QUERY + question)

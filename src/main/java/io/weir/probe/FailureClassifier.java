@@ -38,7 +38,7 @@ final class FailureClassifier {
 
     static CheckResult classify(IOException failure, Phase phase, Duration elapsed) {
         String text = text(failure);
-        boolean quotesTarget = failure instanceof Dialogue.UnexpectedException;
+        boolean quotesTarget = failure instanceof SendExpect.UnexpectedException;
         if (failure instanceof BindException
                 || !quotesTarget && LOCAL_PROBLEMS.stream().anyMatch(text::contains)) {
             return new CheckResult.NotMade("this host could not check: " + text);
@@ -83,7 +83,7 @@ final class FailureClassifier {
         return switch (failure) {
             case NoInterfaceException _ -> CheckError.NO_INTERFACE;
             case PortUnreachableException _ -> CheckError.CONNECTION_REFUSED;
-            case MalformedException _, Dialogue.UnexpectedException _ -> CheckError.BAD_RESPONSE;
+            case MalformedException _, SendExpect.UnexpectedException _ -> CheckError.BAD_RESPONSE;
             case NoRouteToHostException _ -> CheckError.NO_ROUTE;
             case ConnectException _ when text.contains("timed out") -> CheckError.TIMEOUT;
             case ConnectException _ -> CheckError.CONNECTION_REFUSED;

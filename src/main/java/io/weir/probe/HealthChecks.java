@@ -25,7 +25,7 @@ public final class HealthChecks implements AutoCloseable {
     private static final Duration SECOND_LOOK = Duration.ofMillis(250);
 
     private final Tls tls;
-    private final Detours detours;
+    private final DsrCheckRouter detours;
     private final Supplier<Map<String, List<String>>> commands;
     private final ProcessReaper reaper = new ProcessReaper();
     private final Set<CheckConnection> running = ConcurrentHashMap.newKeySet();
@@ -33,19 +33,19 @@ public final class HealthChecks implements AutoCloseable {
             1, Thread.ofPlatform().name("weir-checks").daemon().factory());
 
     public HealthChecks() {
-        this(Detours.NONE, Map::of);
+        this(DsrCheckRouter.NONE, Map::of);
     }
 
     /** @param commands gives {@link io.weir.model.Settings#commands} as they are at present */
-    public HealthChecks(Detours detours, Supplier<Map<String, List<String>>> commands) {
+    public HealthChecks(DsrCheckRouter detours, Supplier<Map<String, List<String>>> commands) {
         this(Tls.ofThisHost(), detours, commands);
     }
 
     HealthChecks(Tls tls) {
-        this(tls, Detours.NONE, Map::of);
+        this(tls, DsrCheckRouter.NONE, Map::of);
     }
 
-    private HealthChecks(Tls tls, Detours detours, Supplier<Map<String, List<String>>> commands) {
+    private HealthChecks(Tls tls, DsrCheckRouter detours, Supplier<Map<String, List<String>>> commands) {
         this.commands = commands;
         this.tls = tls;
         this.detours = detours;
@@ -83,7 +83,7 @@ public final class HealthChecks implements AutoCloseable {
 
     /** Tells a target that lacks the VIP from one that is down. */
     private CheckResult explain(CheckResult result, Probe probe) {
-        Optional<ClientWay.Detour> detour = probe.way().detour();
+        Optional<ClientPath.Detour> detour = probe.way().detour();
         return detour.isPresent()
                         && result instanceof CheckResult.Failed failed
                         && tcp(probe.place(), SECOND_LOOK) instanceof CheckResult.Passed

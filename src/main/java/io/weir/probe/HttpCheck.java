@@ -39,7 +39,7 @@ record HttpCheck() implements Check {
                         .dialogue(head.body(), OutputStream.nullOutputStream())
                         .run(steps);
             } catch (EOFException empty) {
-                throw new Dialogue.UnexpectedException(message + ", but without a body");
+                throw new SendExpect.UnexpectedException(message + ", but without a body");
             }
         }
         readBody(socket, socket.getInputStream());

@@ -2,7 +2,7 @@
 package io.weir.probe;
 
 import io.weir.model.CheckOptions;
-import io.weir.probe.Dialogue.UnexpectedException;
+import io.weir.probe.SendExpect.UnexpectedException;
 import java.io.IOException;
 import java.util.List;
 import java.util.regex.MatchResult;
@@ -21,7 +21,7 @@ record MysqlCheck() implements Check {
 
     /** HandshakeResponse41 up to the user: the capabilities for version 4.1 and plugins, the largest packet, and UTF-8. */
     private static final String LOGIN =
-            Dialogue.littleEndian(0x88201, 4) + Dialogue.littleEndian(1 << 24, 4) + (char) 33 + "\0".repeat(23);
+            SendExpect.littleEndian(0x88201, 4) + SendExpect.littleEndian(1 << 24, 4) + (char) 33 + "\0".repeat(23);
 
     /** The request for MariaDB's ed25519 method. The server counts a reply as a broken handshake unless it is as long as a signature. */
     private static final String ED25519 = (char) 0xfe + "client_ed25519\0";
@@ -38,7 +38,7 @@ record MysqlCheck() implements Check {
      */
     private static final List<String> DENIED = Stream.of(
                     1045, 1698, 1251, 1275, 1524, 1820, 1862, 3159, 3118, 3955, 4150, 4151)
-            .map(code -> ERROR + Dialogue.littleEndian(code, 2))
+            .map(code -> ERROR + SendExpect.littleEndian(code, 2))
             .toList();
 
     private static final Pattern HEADER = Pattern.compile("(?s)^(.)(.)\\x00.");
@@ -49,7 +49,7 @@ record MysqlCheck() implements Check {
     @Override
     public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
         CheckOptions options = probe.check().options();
-        Dialogue dialogue = connection.dialogue(probe);
+        SendExpect dialogue = connection.dialogue(probe);
         String answer = logIn(dialogue, options.user().orElse(DEFAULT_USER));
         if (answer.charAt(0) != OK) {
             if (options.user().isPresent() || DENIED.stream().noneMatch(answer::startsWith)) {
@@ -71,7 +71,7 @@ record MysqlCheck() implements Check {
     }
 
     /** Waits for the greeting, and logs in with an empty password. Returns the server's last packet. */
-    static String logIn(Dialogue dialogue, String user) throws IOException {
+    static String logIn(SendExpect dialogue, String user) throws IOException {
         String answer = receive(dialogue);
         if (answer.charAt(0) != GREETING) {
             throw failure(answer);
@@ -87,10 +87,10 @@ record MysqlCheck() implements Check {
     }
 
     private static String packet(int number, String body) {
-        return Dialogue.littleEndian(body.length(), 3) + (char) number + body;
+        return SendExpect.littleEndian(body.length(), 3) + (char) number + body;
     }
 
-    private static String receive(Dialogue dialogue) throws IOException {
+    private static String receive(SendExpect dialogue) throws IOException {
         MatchResult header = dialogue.expect(HEADER);
         int length = header.group(1).charAt(0) | header.group(2).charAt(0) << Byte.SIZE;
         return dialogue.expect(Pattern.compile("(?s)^.{" + Math.max(1, length) + "}"))
@@ -100,7 +100,7 @@ record MysqlCheck() implements Check {
     private static UnexpectedException failure(String answer) {
         return new UnexpectedException(
                 answer.charAt(0) == ERROR
-                        ? "MySQL: " + Dialogue.printable(answer.replaceFirst("(?s)^.{0,3}(#.{5})?", ""))
+                        ? "MySQL: " + SendExpect.printable(answer.replaceFirst("(?s)^.{0,3}(#.{5})?", ""))
                         : "the answer is not MySQL's, or asks for a password");
     }
 }

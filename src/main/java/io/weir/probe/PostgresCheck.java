@@ -2,7 +2,7 @@
 package io.weir.probe;
 
 import io.weir.model.CheckOptions;
-import io.weir.probe.Dialogue.UnexpectedException;
+import io.weir.probe.SendExpect.UnexpectedException;
 import java.io.IOException;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -29,9 +29,9 @@ record PostgresCheck() implements Check {
     @Override
     public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
         CheckOptions options = probe.check().options();
-        String startup = Dialogue.bigEndian(VERSION, 4) + "user\0"
+        String startup = SendExpect.bigEndian(VERSION, 4) + "user\0"
                 + options.user().orElse("weir") + "\0database\0postgres\0application_name\0weir\0\0";
-        Dialogue dialogue = connection.dialogue(probe).send(message("", startup));
+        SendExpect dialogue = connection.dialogue(probe).send(message("", startup));
         String answer = receive(dialogue, "REZ");
         if (answer.equals(AUTHENTICATION_OK)) {
             answer = receive(dialogue, "EZ");
@@ -58,7 +58,7 @@ record PostgresCheck() implements Check {
     }
 
     /** Returns the type and body of the next message of one of these types. Others are skipped, such as warnings, which look like errors. */
-    private static String receive(Dialogue dialogue, String types) throws IOException {
+    private static String receive(SendExpect dialogue, String types) throws IOException {
         while (true) {
             MatchResult header = dialogue.expect(HEADER);
             int length =
@@ -84,10 +84,10 @@ record PostgresCheck() implements Check {
         return new UnexpectedException("PostgreSQL: "
                 + (answer.startsWith("R")
                         ? "it asks for a password, so its role is not known"
-                        : Dialogue.printable(field(answer, 'M'))));
+                        : SendExpect.printable(field(answer, 'M'))));
     }
 
     private static String message(String type, String body) {
-        return type + Dialogue.bigEndian(body.length() + 4, 4) + body;
+        return type + SendExpect.bigEndian(body.length() + 4, 4) + body;
     }
 }

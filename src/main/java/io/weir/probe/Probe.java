@@ -48,21 +48,21 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
         boolean isServed = target.hasPort()
                 ? port == target.port()
                 : proxy.listen().ports().stream().anyMatch(ports -> ports.contains(port));
-        ClientWay way = isServed || check.type() == Type.COMMAND ? ClientWay.of(proxy) : ClientWay.PLAIN;
+        ClientPath way = isServed || check.type() == Type.COMMAND ? ClientPath.of(proxy) : ClientPath.PLAIN;
         return with(check.proxyProtocol().isPresent() ? way.withHeader(proxy.option(ProxyOption.PROXY_PROTOCOL)) : way);
     }
 
     /** It is kept in an {@link AnnotatedList}, because this record is released. */
-    ClientWay way() {
-        ClientWay way = AnnotatedList.note(check.expectedCodes(), ClientWay.PLAIN);
+    ClientPath way() {
+        ClientPath way = AnnotatedList.note(check.expectedCodes(), ClientPath.PLAIN);
         return check.proxyProtocol()
                 .map(sends ->
                         way.withHeader(sends ? Optional.of(way.header().orElse(ProxyProtocol.V1)) : Optional.empty()))
                 .orElse(way);
     }
 
-    private Probe with(ClientWay way) {
-        return new Probe(target, name, check.withCodes(AnnotatedList.of(check.expectedCodes(), way, ClientWay.PLAIN)));
+    private Probe with(ClientPath way) {
+        return new Probe(target, name, check.withCodes(AnnotatedList.of(check.expectedCodes(), way, ClientPath.PLAIN)));
     }
 
     boolean hasTls() {

@@ -97,7 +97,7 @@ public final class Program {
                     next = in.read()) {
                 line.append((char) next);
             }
-            first.complete(Dialogue.printable(line));
+            first.complete(SendExpect.printable(line));
             in.transferTo(OutputStream.nullOutputStream());
         } catch (IOException killed) {
             first.complete("");

@@ -2,7 +2,7 @@
 package io.weir.probe;
 
 import io.weir.model.CheckOptions;
-import io.weir.probe.Dialogue.UnexpectedException;
+import io.weir.probe.SendExpect.UnexpectedException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -19,7 +19,7 @@ record RedisCheck() implements Check {
     public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
         Optional<CheckOptions.Role> wanted = probe.check().options().role();
         // ROLE alone is not enough: Redis answers it even while it is loading its data or is a stale replica.
-        Dialogue dialogue = connection.dialogue(probe).send("PING\r\n");
+        SendExpect dialogue = connection.dialogue(probe).send("PING\r\n");
         String word = require(dialogue, "+PONG", "-NOAUTH", "-NOPERM");
         if (wanted.isEmpty()) {
             return connection.passed("Redis " + word.substring(1));
@@ -29,10 +29,10 @@ record RedisCheck() implements Check {
     }
 
     /** Returns the first word of the next answer. */
-    private static String require(Dialogue dialogue, String... allowed) throws IOException {
+    private static String require(SendExpect dialogue, String... allowed) throws IOException {
         MatchResult answer = dialogue.expect(ANSWER);
         if (!List.of(allowed).contains(answer.group(1))) {
-            throw new UnexpectedException("Redis: " + Dialogue.printable(answer.group()));
+            throw new UnexpectedException("Redis: " + SendExpect.printable(answer.group()));
         }
         return answer.group(1);
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.probe;
 
-import io.weir.probe.Dialogue.UnexpectedException;
+import io.weir.probe.SendExpect.UnexpectedException;
 import java.io.IOException;
 import java.util.regex.Pattern;
 
@@ -11,7 +11,7 @@ record SmtpCheck() implements Check {
 
     @Override
     public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
-        Dialogue dialogue = connection.dialogue(probe);
+        SendExpect dialogue = connection.dialogue(probe);
         require("220", dialogue);
         require("250", dialogue.send("EHLO " + probe.check().host().orElse("localhost") + "\r\n"));
         CheckResult result = connection.passed("SMTP 250");
@@ -23,10 +23,10 @@ record SmtpCheck() implements Check {
         return result;
     }
 
-    private static void require(String code, Dialogue dialogue) throws IOException {
+    private static void require(String code, SendExpect dialogue) throws IOException {
         String line = dialogue.expect(LAST_LINE).group();
         if (!line.startsWith(code)) {
-            throw new UnexpectedException("SMTP " + Dialogue.printable(line));
+            throw new UnexpectedException("SMTP " + SendExpect.printable(line));
         }
     }
 }

@@ -13,7 +13,7 @@ record UdpCheck() implements Check {
     @Override
     public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
         List<CheckOptions.Step> steps = probe.check().options().steps();
-        Dialogue dialogue = connection.datagrams(probe);
+        SendExpect dialogue = connection.datagrams(probe);
         if (steps.stream()
                 .limit(1)
                 .flatMap(step -> step.send().stream())

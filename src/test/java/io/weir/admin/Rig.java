@@ -12,7 +12,7 @@ import io.weir.config.ConfigFile;
 import io.weir.config.ConfigParts;
 import io.weir.engine.RefusedException;
 import io.weir.engine.facts.Event;
-import io.weir.engine.image.Tallies;
+import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
 import io.weir.flow.persistence.MemoryPersistence;
 import io.weir.model.AdminApi;
@@ -119,7 +119,7 @@ public final class Rig implements AutoCloseable {
             new CannedConfigurations(() -> this.operations.status().desired().orElseThrow());
 
     public volatile Optional<String> firstChecks = Optional.empty();
-    public final Engine engine = new Engine(dataplane, index -> active.get(), Tallies.NONE).start();
+    public final Engine engine = new Engine(dataplane, index -> active.get(), TargetCounters.NONE).start();
 
     /** Targets that other nodes check. */
     public final Map<ProxyTarget, Set<NodeId>> elsewhere = new ConcurrentHashMap<>();

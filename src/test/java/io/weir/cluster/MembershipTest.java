@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.cluster.MembershipEvent.Died;
 import io.weir.cluster.MembershipEvent.Left;
-import io.weir.cluster.link.Callee;
+import io.weir.cluster.link.DialTarget;
 import io.weir.cluster.link.Keyring;
 import io.weir.cluster.link.LinkKind;
 import io.weir.cluster.link.LinkRefusal;
@@ -211,7 +211,7 @@ class MembershipTest {
             PeerAddress there = second.members().getLast().address();
             try (Links clone = fabric.strange(3, Fabric.name(1))) {
                 clone.start();
-                clone.send(Callee.at(there), LinkKind.FACTS, new byte[] {1});
+                clone.send(DialTarget.at(there), LinkKind.FACTS, new byte[] {1});
                 Await.until("it is counted", () -> second.refused(LinkRefusal.UNWANTED) > 0);
                 fabric.node(1).sendFacts(Fabric.name(2), new byte[] {2});
                 Await.until("the member is heard", () -> heard.contains((byte) 2));
@@ -219,7 +219,7 @@ class MembershipTest {
 
                 fabric.kill(1);
                 Await.until("the name is nobody's", () -> fabric.agree(2));
-                clone.send(Callee.at(there), LinkKind.FACTS, new byte[] {3});
+                clone.send(DialTarget.at(there), LinkKind.FACTS, new byte[] {3});
                 Await.until("it is heard", () -> heard.contains((byte) 3));
             }
         }

@@ -7,7 +7,7 @@ import io.weir.cluster.link.LinkRefusal;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Event.CircuitAction;
 import io.weir.engine.facts.Event.HealthChanged.Checked;
-import io.weir.engine.image.Tallies;
+import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
 import io.weir.lab.Await;
 import io.weir.model.Cluster;
@@ -50,7 +50,7 @@ class SharedFactsTest {
 
         Node(Membership membership) {
             facts = new SharedFacts(membership.self(), Cluster.DEFAULT);
-            engine = new Engine(new MemoryDataplane(), _ -> connections.get(), Tallies.NONE, facts).start();
+            engine = new Engine(new MemoryDataplane(), _ -> connections.get(), TargetCounters.NONE, facts).start();
             facts.start(membership, engine, new LocalChecks() {
                 @Override
                 public void checkAnew(Set<ProxyTarget> targets) {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.weir.config.edn.Finding;
+import io.weir.config.edn.ConfigFinding;
 import io.weir.config.edn.Lines;
 import io.weir.model.Desired;
 import java.nio.file.Path;
@@ -75,7 +75,7 @@ final class RunConditionsTest {
         assertThat(RunConditions.violated(desired, Lines.NONE))
                 .hasSize(1)
                 .allSatisfy(error -> assertThat(error.line()).isZero())
-                .extracting(Finding::path)
+                .extracting(ConfigFinding::path)
                 .contains("settings.cluster.bind-address");
         assertThatThrownBy(() -> RunConditions.require(desired))
                 .isInstanceOf(ConfigException.class)

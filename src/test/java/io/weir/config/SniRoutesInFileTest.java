@@ -2,7 +2,7 @@ package io.weir.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.config.edn.Finding;
+import io.weir.config.edn.ConfigFinding;
 import io.weir.config.edn.Lines;
 import io.weir.model.Change;
 import io.weir.model.Desired;
@@ -70,7 +70,7 @@ class SniRoutesInFileTest {
                 Collections.nCopies(SniRoute.MAX_ROUTES, one.sniRoutes().getFirst()));
         assertThat(RunConditions.violated(
                         new Desired(List.of(many, one, one), file.desired().settings()), Lines.NONE))
-                .extracting(Finding::path)
+                .extracting(ConfigFinding::path)
                 .containsExactly("proxies[1].sni-routes[0]");
     }
 }

@@ -15,7 +15,7 @@ import io.weir.engine.image.Write;
 import io.weir.linux.bpf.BpfLink;
 import io.weir.linux.bpf.TcDirection;
 import io.weir.linux.bpf.Xdp;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.Endpoint;
 import io.weir.model.Settings.XdpMode;
 import io.weir.testing.LabTest;
@@ -30,7 +30,7 @@ class AttachmentTest extends KernelDataplaneFixture {
     @Test
     void auto_chooses_tc_for_a_veth_and_every_mode_can_follow_every_other() throws Exception {
         inside(() -> {
-            int index = Interfaces.index("front").orElseThrow();
+            int index = NetworkInterfaces.index("front").orElseThrow();
             try (KernelDataplane dataplane = open(settings)) {
                 for (XdpMode mode : new XdpMode[] {
                     XdpMode.AUTO,
@@ -58,7 +58,7 @@ class AttachmentTest extends KernelDataplaneFixture {
     void a_mode_that_the_driver_refuses_leaves_the_former_one_attached() throws Exception {
         namespaces.in("lb", "ip link add tunnel type vxlan id 7 dstport 4789");
         inside(() -> {
-            int index = Interfaces.index("tunnel").orElseThrow();
+            int index = NetworkInterfaces.index("tunnel").orElseThrow();
             Image.Hook generic = new Image.Hook(index, XdpMode.GENERIC);
             try (KernelDataplane dataplane = open(settings)) {
                 dataplane.apply(new Write.Attach("tunnel", generic));
@@ -82,7 +82,7 @@ class AttachmentTest extends KernelDataplaneFixture {
     void a_mode_that_the_driver_refuses_leaves_nothing_where_nothing_was() throws Exception {
         namespaces.in("lb", "ip link add tunnel type vxlan id 7 dstport 4789");
         inside(() -> {
-            int index = Interfaces.index("tunnel").orElseThrow();
+            int index = NetworkInterfaces.index("tunnel").orElseThrow();
             try (KernelDataplane dataplane = open(settings)) {
                 assertThatThrownBy(() ->
                                 dataplane.apply(new Write.Attach("tunnel", new Image.Hook(index, XdpMode.NATIVE))))
@@ -97,7 +97,7 @@ class AttachmentTest extends KernelDataplaneFixture {
     @Test
     void a_card_whose_mtu_changes_is_attached_anew() throws Exception {
         inside(() -> {
-            int index = Interfaces.index("front").orElseThrow();
+            int index = NetworkInterfaces.index("front").orElseThrow();
             try (KernelDataplane dataplane = open(settings)) {
                 dataplane.apply(new Write.Attach("front", new Image.Hook(index, XdpMode.NATIVE)));
                 int before = xdpLink();
@@ -121,7 +121,7 @@ class AttachmentTest extends KernelDataplaneFixture {
     @Test
     void an_interface_with_another_name_stays_attached() throws Exception {
         inside(() -> {
-            int index = Interfaces.index("front").orElseThrow();
+            int index = NetworkInterfaces.index("front").orElseThrow();
             Image.Hook hook = new Image.Hook(index, XdpMode.NATIVE);
             int program;
             try (KernelDataplane dataplane = open(settings)) {
@@ -150,7 +150,7 @@ class AttachmentTest extends KernelDataplaneFixture {
             namespaces.in("lb", "ip link add link front name above type macvlan mode bridge");
             try (KernelDataplane dataplane = open(settings)) {
                 for (String name : List.of("above", "front")) {
-                    int index = Interfaces.index(name).orElseThrow();
+                    int index = NetworkInterfaces.index(name).orElseThrow();
                     dataplane.apply(new Write.Attach(name, new Image.Hook(index, XdpMode.GENERIC)));
                 }
                 assertThat(dataplane.read().hooks().values())
@@ -164,7 +164,7 @@ class AttachmentTest extends KernelDataplaneFixture {
     @Test
     void a_program_that_sees_packets_first_is_named() throws Exception {
         inside(() -> {
-            int index = Interfaces.index("front").orElseThrow();
+            int index = NetworkInterfaces.index("front").orElseThrow();
             try (KernelDataplane dataplane = open(settings);
                     BpfObjects foreign = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000))) {
                 BpfLink behind = BpfLink.tcx(foreign.program(BpfObjects.EGRESS), index, TcDirection.INGRESS);
@@ -185,7 +185,7 @@ class AttachmentTest extends KernelDataplaneFixture {
     @Test
     void the_next_process_puts_its_programs_under_the_same_hooks() throws Exception {
         inside(() -> {
-            int index = Interfaces.index("front").orElseThrow();
+            int index = NetworkInterfaces.index("front").orElseThrow();
             try (KernelDataplane first = open(settings)) {
                 first.apply(new Write.Attach("front", new Image.Hook(index, XdpMode.NATIVE)));
             }
@@ -206,7 +206,7 @@ class AttachmentTest extends KernelDataplaneFixture {
                 write(dataplane);
                 dataplane.apply(new Write.PutTarget(5, Endpoint.of("127.0.0.1", 80)));
                 dataplane.apply(new Write.Attach(
-                        "front", new Image.Hook(Interfaces.index("front").orElseThrow(), XdpMode.NATIVE)));
+                        "front", new Image.Hook(NetworkInterfaces.index("front").orElseThrow(), XdpMode.NATIVE)));
                 assertThat(sysctls()).isNotEqualTo(before);
                 assertThat(dataplane.hostChanges())
                         .anyMatch(line -> line.contains("net.ipv4.conf.front.forwarding = 1"));
@@ -214,7 +214,7 @@ class AttachmentTest extends KernelDataplaneFixture {
             assertThat(Detach.everythingUnder(pins))
                     .contains("detached xdp@front", "detached tc-egress@front")
                     .anyMatch(line -> line.contains("restored net.ipv6.conf.all.forwarding = 0"));
-            assertThat(Xdp.query(Interfaces.index("front").orElseThrow())).isEmpty();
+            assertThat(Xdp.query(NetworkInterfaces.index("front").orElseThrow())).isEmpty();
             assertThat(Detach.everythingUnder(pins)).isEmpty();
             return null;
         });
@@ -235,19 +235,19 @@ class AttachmentTest extends KernelDataplaneFixture {
         assertThat(made.lines()).hasSize(2);
         String line = made.substring(0, made.indexOf('@'));
         inside(() -> {
-            int index = Interfaces.index(line).orElseThrow();
+            int index = NetworkInterfaces.index(line).orElseThrow();
             open(settings).close();
-            assertThat(Interfaces.index(line))
+            assertThat(NetworkInterfaces.index(line))
                     .as("the next process takes them over")
                     .hasValue(index);
             namespaces.in("lb", "ip link delete " + line);
             try (KernelDataplane dataplane = open(settings)) {
                 namespaces.in("lb", "ip link delete " + line);
                 dataplane.networkChanged();
-                assertThat(Interfaces.index(line)).as("removed while it runs").isPresent();
+                assertThat(NetworkInterfaces.index(line)).as("removed while it runs").isPresent();
             }
             assertThat(Detach.everythingUnder(pins)).contains("removed the interface " + line);
-            assertThat(Interfaces.index(line)).isEmpty();
+            assertThat(NetworkInterfaces.index(line)).isEmpty();
             return null;
         });
     }
@@ -255,7 +255,7 @@ class AttachmentTest extends KernelDataplaneFixture {
     @Test
     void a_foreign_xdp_program_is_named_and_left_alone() throws Exception {
         inside(() -> {
-            int index = Interfaces.index("front").orElseThrow();
+            int index = NetworkInterfaces.index("front").orElseThrow();
             try (BpfObjects foreign = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000));
                     BpfLink link = BpfLink.xdp(foreign.program(BpfObjects.XDP), index, Xdp.Mode.NATIVE);
                     KernelDataplane dataplane = open(settings)) {
@@ -278,7 +278,7 @@ class AttachmentTest extends KernelDataplaneFixture {
                 assertThatThrownBy(() -> dataplane.apply(new Write.Attach("nix", new Image.Hook(7, XdpMode.AUTO))))
                         .isInstanceOf(DataplaneException.class)
                         .hasMessageContaining("there is no interface nix");
-                int tun = Interfaces.index("tun0").orElseThrow();
+                int tun = NetworkInterfaces.index("tun0").orElseThrow();
                 assertThatThrownBy(() -> dataplane.apply(new Write.Attach("tun0", new Image.Hook(tun, XdpMode.AUTO))))
                         .hasMessageContaining("tun0 carries no Ethernet frames");
                 return null;
@@ -320,7 +320,7 @@ class AttachmentTest extends KernelDataplaneFixture {
 
     private static void attach(KernelDataplane dataplane) {
         dataplane.apply(new Write.Attach(
-                "front", new Image.Hook(Interfaces.index("front").orElseThrow(), XdpMode.NATIVE)));
+                "front", new Image.Hook(NetworkInterfaces.index("front").orElseThrow(), XdpMode.NATIVE)));
     }
 
     private String sysctls() {

@@ -17,7 +17,7 @@ import io.weir.linux.NetworkNamespace;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.TcDirection;
 import io.weir.linux.bpf.TcFilter;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.Settings;
 import io.weir.model.Settings.XdpMode;
 import io.weir.testing.LabTest;
@@ -100,7 +100,7 @@ class ForeignThingsTest {
 
     private void attachFilters() throws Exception {
         inside(() -> {
-            int index = Interfaces.index("front").orElseThrow();
+            int index = NetworkInterfaces.index("front").orElseThrow();
             try (KernelDataplane dataplane = KernelDataplane.open(settings, FILTERS)) {
                 dataplane.apply(new Write.Attach("front", new Image.Hook(index, XdpMode.TC)));
             }
@@ -110,7 +110,7 @@ class ForeignThingsTest {
 
     private void addForeignFilter() throws Exception {
         inside(() -> {
-            int index = Interfaces.index("front").orElseThrow();
+            int index = NetworkInterfaces.index("front").orElseThrow();
             try (BpfObjects foreign = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000))) {
                 new TcFilter(index, TcDirection.EGRESS, 7, 1).attach(foreign.program(BpfObjects.EGRESS));
             }

@@ -3,10 +3,10 @@ package io.weir.dataplane;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.AbiCheck;
+import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ObjectFiles;
-import io.weir.dataplane.abi.OrderAbi;
 import io.weir.dataplane.attach.Detach;
 import io.weir.dataplane.flows.FlowTable;
 import io.weir.dataplane.flows.ShadowTable;
@@ -202,7 +202,7 @@ class PeerFlowsTest {
                 Arena arena = Arena.ofConfined()) {
             shadows.put(PEER, List.of(flow(0), flow(1)));
             shadows.put(new NodeId("another"), List.of(flow(2)));
-            owners.update(arena.allocateFrom(ValueLayout.JAVA_INT, 1), OrderAbi.ShadowOwner.LAYOUT.allocate(arena));
+            owners.update(arena.allocateFrom(ValueLayout.JAVA_INT, 1), FlowCommandAbi.ShadowOwner.LAYOUT.allocate(arena));
         }
         try (KernelDataplane after = open(100);
                 ShadowTable shadows = after.shadows(() -> PROXIES)) {

@@ -9,7 +9,7 @@ import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;
 import io.weir.linux.NetworkNamespace;
 import io.weir.linux.bpf.Pins;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.Settings;
 import io.weir.model.Settings.XdpMode;
 import io.weir.testing.LabTest;
@@ -54,7 +54,7 @@ class PinPathTest {
         Settings settings = Settings.DEFAULT.withPinPath(alias).withMaxConnections(1000);
         List<String> done = NetworkNamespace.run(namespaces.path("lb"), () -> {
             try (KernelDataplane dataplane = KernelDataplane.open(settings, ObjectFiles.shipped(), Set.of())) {
-                int index = Interfaces.index("front").orElseThrow();
+                int index = NetworkInterfaces.index("front").orElseThrow();
                 dataplane.apply(new Write.Attach("front", new Image.Hook(index, XdpMode.TC)));
             }
             return Detach.everythingUnder(pins);
@@ -70,7 +70,7 @@ class PinPathTest {
             List<String> done = NetworkNamespace.run(namespaces.path("lb"), () -> {
                 for (int process = 1; process <= 2; process++) {
                     try (KernelDataplane dataplane = KernelDataplane.open(settings, ObjectFiles.shipped(), Set.of())) {
-                        int index = Interfaces.index("front").orElseThrow();
+                        int index = NetworkInterfaces.index("front").orElseThrow();
                         dataplane.apply(new Write.Attach("front", new Image.Hook(index, XdpMode.NATIVE)));
                         assertThat(dataplane.read().hooks()).containsOnlyKeys("front");
                     }

@@ -15,7 +15,7 @@ import io.weir.engine.image.Dataplane.Attachment;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;
 import io.weir.linux.NetworkNamespace;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.NetworkLink;
 import io.weir.model.Settings;
 import io.weir.model.Settings.XdpMode;
@@ -44,7 +44,7 @@ class RefusedProgramTest {
     @Test
     void a_card_gets_tc_and_its_driver_is_not_blamed() {
         NetworkLink card = new NetworkLink(
-                2, "eth0", Interfaces.ARPHRD_ETHER, Optional.empty(), 1, 1500, 0, 0, true, false, Optional.of("pci"));
+                2, "eth0", NetworkInterfaces.ARPHRD_ETHER, Optional.empty(), 1, 1500, 0, 0, true, false, Optional.of("pci"));
         try (BpfObjects objects = BpfObjects.load(new ObjectFiles(Map.of("weir_xdp", unchecked)), new Sizes(1000))) {
             assertThat(ModeChoice.loaded(card, XdpMode.AUTO, ModeChoice.of(card, XdpMode.AUTO, false), objects))
                     .isEqualTo(new Attachment(

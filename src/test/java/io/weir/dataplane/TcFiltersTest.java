@@ -11,7 +11,7 @@ import io.weir.dataplane.upgrade.Takeover;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;
 import io.weir.linux.NetworkNamespace;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.Settings;
 import io.weir.model.Settings.XdpMode;
 import io.weir.testing.LabTest;
@@ -55,7 +55,7 @@ class TcFiltersTest {
     @Test
     void before_kernel_6_6_filters_on_clsact_do_the_same() throws Exception {
         inside(() -> {
-            int index = Interfaces.index("front").orElseThrow();
+            int index = NetworkInterfaces.index("front").orElseThrow();
             for (XdpMode mode : new XdpMode[] {XdpMode.TC, XdpMode.TC, XdpMode.NATIVE, XdpMode.TC}) {
                 try (KernelDataplane dataplane = KernelDataplane.open(settings, FILTERS)) {
                     dataplane.apply(new Write.Attach("front", new Image.Hook(index, mode)));
@@ -80,14 +80,14 @@ class TcFiltersTest {
                 assertThat(isSeen.get()).isFalse();
                 for (String name : List.of("front", "back")) {
                     dataplane.apply(new Write.Attach(
-                            name, new Image.Hook(Interfaces.index(name).orElseThrow(), XdpMode.TC)));
+                            name, new Image.Hook(NetworkInterfaces.index(name).orElseThrow(), XdpMode.TC)));
                 }
                 dataplane.apply(new Write.Detach("back"));
                 assertThat(isSeen.get()).isTrue();
                 dataplane.apply(new Write.Detach("front"));
                 assertThat(isSeen.get()).isFalse();
                 dataplane.apply(new Write.Attach(
-                        "front", new Image.Hook(Interfaces.index("front").orElseThrow(), XdpMode.TC)));
+                        "front", new Image.Hook(NetworkInterfaces.index("front").orElseThrow(), XdpMode.TC)));
             }
             new PinDirectory(pins).markFilters(false); // as an earlier version leaves it
             KernelDataplane.open(settings, FILTERS).close();
@@ -102,7 +102,7 @@ class TcFiltersTest {
     void a_clsact_that_was_there_before_stays() throws Exception {
         namespaces.in("lb", "tc qdisc add dev front clsact");
         inside(() -> {
-            int index = Interfaces.index("front").orElseThrow();
+            int index = NetworkInterfaces.index("front").orElseThrow();
             try (KernelDataplane dataplane = KernelDataplane.open(settings, FILTERS)) {
                 dataplane.apply(new Write.Attach("front", new Image.Hook(index, XdpMode.TC)));
             }

@@ -11,7 +11,7 @@ import io.weir.engine.image.Image;
 import io.weir.engine.image.ServiceOptions;
 import io.weir.engine.image.Write;
 import io.weir.linux.NetworkNamespace;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
@@ -95,7 +95,7 @@ final class TrafficLab {
                 new Image.ServiceKey(Optional.of(IpAddress.parse(vip)), 0, 80, Protocol.TCP),
                 new Image.Service(1, 1, ServiceOptions.NONE)));
         for (String name : List.of("front", "back")) {
-            int index = Interfaces.index(name).orElseThrow();
+            int index = NetworkInterfaces.index(name).orElseThrow();
             dataplane.apply(new Write.Attach(name, new Image.Hook(index, mode)));
         }
         return dataplane;

@@ -7,7 +7,7 @@ import io.weir.dataplane.maps.Counters;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.ServiceOptions;
 import io.weir.engine.image.Write;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
@@ -207,7 +207,7 @@ class TrafficTest {
             AtomicBoolean over = new AtomicBoolean();
             // If no program handles a packet, it reaches this host's own TCP, which resets unknown connections.
             CompletableFuture<Integer> talk = CompletableFuture.supplyAsync(() -> exchangeUntil(over, conversation));
-            int front = lab.inside("lb", () -> Interfaces.index("front").orElseThrow());
+            int front = lab.inside("lb", () -> NetworkInterfaces.index("front").orElseThrow());
             for (int change = 0; change < 10; change++) {
                 XdpMode mode = change % 2 == 0 ? XdpMode.NATIVE : XdpMode.GENERIC;
                 lab.inside("lb", () -> {

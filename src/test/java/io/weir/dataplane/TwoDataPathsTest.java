@@ -16,7 +16,7 @@ import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;
 import io.weir.linux.NetworkNamespace;
 import io.weir.linux.bpf.TcDirection;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.Endpoint;
 import io.weir.model.Settings;
 import io.weir.model.Settings.XdpMode;
@@ -191,7 +191,7 @@ class TwoDataPathsTest {
     }
 
     private static void attach(KernelDataplane dataplane, String name) {
-        int index = Interfaces.index(name).orElseThrow();
+        int index = NetworkInterfaces.index(name).orElseThrow();
         dataplane.apply(new Write.Attach(name, new Image.Hook(index, XdpMode.TC)));
     }
 
@@ -205,7 +205,7 @@ class TwoDataPathsTest {
     private boolean isAttached(int number, TcHook.Kind kind) throws Exception {
         return inside("lb", () -> {
             TcHook hook = new TcHook(new PinDirectory(pins.get(number)), new HostRecord(pins.get(number)), kind);
-            return hook.isAttached("front0", Interfaces.index("front0").orElseThrow(), TcDirection.INGRESS);
+            return hook.isAttached("front0", NetworkInterfaces.index("front0").orElseThrow(), TcDirection.INGRESS);
         });
     }
 

@@ -91,7 +91,7 @@ class FlowFrameTest {
 
         assertThat(HexFormat.of().formatHex(FlowFrameWriter.write(frame))).isEqualTo(VERSION_3);
         assertThat(FlowFrameReader.read(HexFormat.of().parseHex(VERSION_3))).isEqualTo(frame);
-        assertThat(Fingerprint.of(Flows.spliced(1, 0xfedcba98), RecordedFrames.SECRET))
+        assertThat(FlowFingerprint.of(Flows.spliced(1, 0xfedcba98), RecordedFrames.SECRET))
                 .isEqualTo(1360560863525800702L);
     }
 

@@ -89,8 +89,8 @@ final class Flows {
             case BUCKET_SUMS ->
                 new FlowFrame.BucketSums(
                         head,
-                        random.ints(Fingerprint.BUCKETS, 0, Integer.MAX_VALUE).toArray(),
-                        random.longs(Fingerprint.BUCKETS).toArray());
+                        random.ints(FlowFingerprint.BUCKETS, 0, Integer.MAX_VALUE).toArray(),
+                        random.longs(FlowFingerprint.BUCKETS).toArray());
             case SILENCE -> FlowFrame.Silence.FRAME;
             case ACK -> new FlowFrame.Ack(head.stream(), head.number());
             case DIFFER -> new FlowFrame.Differ(head.stream());
@@ -101,7 +101,7 @@ final class Flows {
 
     private static BitSet buckets(Random random) {
         BitSet buckets = new BitSet();
-        random.ints(1 + random.nextInt(20), 0, Fingerprint.BUCKETS).forEach(buckets::set);
+        random.ints(1 + random.nextInt(20), 0, FlowFingerprint.BUCKETS).forEach(buckets::set);
         return buckets;
     }
 

@@ -62,7 +62,7 @@ class IncomingStreamTest {
     }
 
     private static Digest nothing() {
-        return new Fingerprints(SECRET).digest();
+        return new FlowFingerprintSet(SECRET).digest();
     }
 
     @Test

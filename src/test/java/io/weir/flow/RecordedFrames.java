@@ -58,12 +58,12 @@ final class RecordedFrames {
         BitSet buckets = new BitSet();
         buckets.set(0);
         buckets.set(1023);
-        int[] counts = new int[Fingerprint.BUCKETS];
-        long[] sums = new long[Fingerprint.BUCKETS];
+        int[] counts = new int[FlowFingerprint.BUCKETS];
+        long[] sums = new long[FlowFingerprint.BUCKETS];
         for (FlowRecord flow : flows()) {
-            long fingerprint = Fingerprint.of(flow, SECRET);
-            counts[Fingerprint.bucket(fingerprint)]++;
-            sums[Fingerprint.bucket(fingerprint)] += fingerprint;
+            long fingerprint = FlowFingerprint.of(flow, SECRET);
+            counts[FlowFingerprint.bucket(fingerprint)]++;
+            sums[FlowFingerprint.bucket(fingerprint)] += fingerprint;
         }
         Map<String, FlowFrame> frames = new LinkedHashMap<>();
         frames.put("hello", new FlowFrame.Hello(HEAD, -4711, SECRET));

@@ -9,9 +9,9 @@ import static io.weir.packet.Transport.TCP;
 import static io.weir.packet.Transport.UDP;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
-import io.weir.dataplane.abi.OrderAbi;
 import io.weir.linux.bpf.RingBuffer;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
@@ -38,8 +38,8 @@ class AdoptionTest extends SurroundedTest {
                             story,
                             UDP,
                             State.ESTABLISHED,
-                            order -> OrderAbi.FlowOrder.ACKNOWLEDGMENT.set(order, meaningless)))
-                    .isEqualTo(OrderAbi.ORDER_DONE);
+                            order -> FlowCommandAbi.FlowOrder.ACKNOWLEDGMENT.set(order, meaningless)))
+                    .isEqualTo(FlowCommandAbi.ORDER_DONE);
             story.asks(story.udp(CLIENT, VIP));
             LeavingRows.leave(story);
             story.later(1.1);
@@ -55,11 +55,11 @@ class AdoptionTest extends SurroundedTest {
             story.handshake();
             story.path().tables().end(story.key(CLIENT, VIP, TCP));
             for (State state : List.of(State.ESTABLISHED, State.REPLACED)) {
-                assertThat(adopt(story, TCP, state, order -> {})).isEqualTo(OrderAbi.ORDER_KEPT);
+                assertThat(adopt(story, TCP, state, order -> {})).isEqualTo(FlowCommandAbi.ORDER_KEPT);
             }
             assertThat(story.path().tables().flowCount()).isEqualTo(1);
             story.later(5);
-            assertThat(adopt(story, TCP, State.ESTABLISHED, order -> {})).isEqualTo(OrderAbi.ORDER_DONE);
+            assertThat(adopt(story, TCP, State.ESTABLISHED, order -> {})).isEqualTo(FlowCommandAbi.ORDER_DONE);
             assertThat(story.flow(CLIENT, VIP, TCP).orElseThrow().state()).isEqualTo(State.ESTABLISHED);
         });
     }
@@ -69,7 +69,7 @@ class AdoptionTest extends SurroundedTest {
     void a_handshake_that_was_under_way_is_completed_and_no_time_is_told_of_it(Family family) {
         run(family, story -> {
             story.node(Setup::withEvents);
-            assertThat(adopt(story, TCP, State.SYN_SENT, order -> {})).isEqualTo(OrderAbi.ORDER_DONE);
+            assertThat(adopt(story, TCP, State.SYN_SENT, order -> {})).isEqualTo(FlowCommandAbi.ORDER_DONE);
             story.answers(story.synAck(TARGET, CLIENT));
             Packet ack = story.tcp(CLIENT, VIP, ACK);
             story.client(ack).counting(Count.HANDSHAKES).confirming(TARGET).sent(story.forwarded(ack));
@@ -85,9 +85,9 @@ class AdoptionTest extends SurroundedTest {
     void of_two_spliced_connections_of_one_port_the_later_one_stays_however_close_they_began() {
         run(Family.V4, story -> {
             assertThat(adopt(story, TCP, State.ESTABLISHED, spliced(1, Setup.HZ / 4)))
-                    .isEqualTo(OrderAbi.ORDER_DONE);
-            assertThat(adopt(story, TCP, State.ESTABLISHED, spliced(2, 0))).isEqualTo(OrderAbi.ORDER_DONE);
-            assertThat(adopt(story, TCP, State.REPLACED, spliced(1, Setup.HZ))).isEqualTo(OrderAbi.ORDER_KEPT);
+                    .isEqualTo(FlowCommandAbi.ORDER_DONE);
+            assertThat(adopt(story, TCP, State.ESTABLISHED, spliced(2, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);
+            assertThat(adopt(story, TCP, State.REPLACED, spliced(1, Setup.HZ))).isEqualTo(FlowCommandAbi.ORDER_KEPT);
             assertThat(story.path().tables().count(State.ESTABLISHED)).isEqualTo(1);
         });
     }
@@ -95,30 +95,30 @@ class AdoptionTest extends SurroundedTest {
     @Test
     void a_spliced_connection_is_not_taken_for_one_that_began_with_it_and_has_ended() {
         run(Family.V4, story -> {
-            assertThat(adopt(story, TCP, State.REPLACED, spliced(1, 0))).isEqualTo(OrderAbi.ORDER_DONE);
-            assertThat(adopt(story, TCP, State.ESTABLISHED, spliced(2, 0))).isEqualTo(OrderAbi.ORDER_DONE);
+            assertThat(adopt(story, TCP, State.REPLACED, spliced(1, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);
+            assertThat(adopt(story, TCP, State.ESTABLISHED, spliced(2, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);
         });
     }
 
     private static Consumer<MemorySegment> spliced(int offset, long age) {
         return order -> {
-            OrderAbi.FlowOrder.SCALES.set(order, 8);
-            OrderAbi.FlowOrder.ACKNOWLEDGMENT.set(order, offset);
-            OrderAbi.FlowOrder.AGE.set(order, age);
+            FlowCommandAbi.FlowOrder.SCALES.set(order, 8);
+            FlowCommandAbi.FlowOrder.ACKNOWLEDGMENT.set(order, offset);
+            FlowCommandAbi.FlowOrder.AGE.set(order, age);
         };
     }
 
     /** Adopts a flow between CLIENT and TARGET that began just now. */
     private static int adopt(Story story, int protocol, State state, Consumer<MemorySegment> more) {
         return story.path().tables().order(story.key(CLIENT, VIP, protocol), order -> {
-            Addresses.put(OrderAbi.FlowOrder.TARGET, order, TARGET.address(story.family()));
-            OrderAbi.FlowOrder.TARGET_PORT.set(order, TARGET.port());
-            OrderAbi.FlowOrder.INDEX.set(order, Setup.index(TARGET, story.family()));
-            for (int i = 0; i < OrderAbi.FlowOrder.PROXY.count(); i++) {
-                OrderAbi.FlowOrder.PROXY.set(order, i, Setup.PROXY >>> 8 * i);
+            Addresses.put(FlowCommandAbi.FlowOrder.TARGET, order, TARGET.address(story.family()));
+            FlowCommandAbi.FlowOrder.TARGET_PORT.set(order, TARGET.port());
+            FlowCommandAbi.FlowOrder.INDEX.set(order, Setup.index(TARGET, story.family()));
+            for (int i = 0; i < FlowCommandAbi.FlowOrder.PROXY.count(); i++) {
+                FlowCommandAbi.FlowOrder.PROXY.set(order, i, Setup.PROXY >>> 8 * i);
             }
-            OrderAbi.FlowOrder.STATE.set(order, state.ordinal());
-            OrderAbi.FlowOrder.WORK.set(order, OrderAbi.ORDER_ADOPT);
+            FlowCommandAbi.FlowOrder.STATE.set(order, state.ordinal());
+            FlowCommandAbi.FlowOrder.WORK.set(order, FlowCommandAbi.ORDER_ADOPT);
             more.accept(order);
         });
     }

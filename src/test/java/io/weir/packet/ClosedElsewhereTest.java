@@ -16,9 +16,9 @@ import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.TCP;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
-import io.weir.dataplane.abi.OrderAbi;
 import io.weir.dataplane.abi.Reason;
 import io.weir.dataplane.maps.SettingsTable;
 import io.weir.flow.CloseFlags;
@@ -147,7 +147,7 @@ class ClosedElsewhereTest extends SurroundedTest {
                     .tables()
                     .order(
                             story.key(CLIENT, VIP, TCP),
-                            order -> OrderAbi.FlowOrder.WORK.set(order, OrderAbi.ORDER_PROBE_ALL));
+                            order -> FlowCommandAbi.FlowOrder.WORK.set(order, FlowCommandAbi.ORDER_PROBE_ALL));
             assertThat(probesAfterSilence(story)).isEqualTo(3);
         });
     }

@@ -6,9 +6,9 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.FlowAbi;
+import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
-import io.weir.dataplane.abi.OrderAbi;
 import io.weir.dataplane.abi.PoolAbi;
 import io.weir.dataplane.abi.TargetAbi;
 import io.weir.dataplane.maps.BpfObjects;
@@ -305,7 +305,7 @@ public final class DataPathTables implements AutoCloseable {
                 .forEach(name -> DataPath.deleteAll(map(name)));
         try (Arena arena = Arena.ofConfined()) {
             map(MapShape.SHADOW_STATE)
-                    .update(Installation.number(0, arena), OrderAbi.ShadowState.LAYOUT.allocate(arena));
+                    .update(Installation.number(0, arena), FlowCommandAbi.ShadowState.LAYOUT.allocate(arena));
             pretend(0);
             targetLimits(arena, fullAt -> fullAt.fill((byte) 0));
             map(MapShape.WAITING_LINES)
@@ -323,23 +323,23 @@ public final class DataPathTables implements AutoCloseable {
 
     /** Ends a flow as an operator does, by the key of the client's packets. Returns whether there was one. */
     boolean end(Tables.Key key) {
-        return order(key, order -> OrderAbi.FlowOrder.WORK.set(order, OrderAbi.ORDER_END)) == OrderAbi.ORDER_DONE;
+        return order(key, order -> FlowCommandAbi.FlowOrder.WORK.set(order, FlowCommandAbi.ORDER_END)) == FlowCommandAbi.ORDER_DONE;
     }
 
     /** Gives an order about one flow, and returns its result. */
     int order(Tables.Key key, Consumer<MemorySegment> fill) {
         try (MappedArray orders = map(MapShape.FLOW_ORDERS).map()) {
             MemorySegment order = orders.value(0).fill((byte) 0);
-            Addresses.put(OrderAbi.FlowOrder.CLIENT, order, key.source());
-            Addresses.put(OrderAbi.FlowOrder.VIP, order, key.destination());
-            OrderAbi.FlowOrder.CLIENT_PORT.set(order, key.sourcePort());
-            OrderAbi.FlowOrder.VIP_PORT.set(order, key.destinationPort());
-            OrderAbi.FlowOrder.PROTOCOL.set(order, key.protocol());
-            OrderAbi.FlowOrder.FAMILY.set(order, Addresses.number(key.family()));
+            Addresses.put(FlowCommandAbi.FlowOrder.CLIENT, order, key.source());
+            Addresses.put(FlowCommandAbi.FlowOrder.VIP, order, key.destination());
+            FlowCommandAbi.FlowOrder.CLIENT_PORT.set(order, key.sourcePort());
+            FlowCommandAbi.FlowOrder.VIP_PORT.set(order, key.destinationPort());
+            FlowCommandAbi.FlowOrder.PROTOCOL.set(order, key.protocol());
+            FlowCommandAbi.FlowOrder.FAMILY.set(order, Addresses.number(key.family()));
             fill.accept(order);
-            OrderAbi.FlowOrder.WORK.set(orders.value(1), OrderAbi.ORDER_NOTHING);
+            FlowCommandAbi.FlowOrder.WORK.set(orders.value(1), FlowCommandAbi.ORDER_NOTHING);
             objects.program(BpfObjects.ORDER).run(TestRun.packet(new byte[64]));
-            return OrderAbi.FlowOrder.RESULT.getInt(order);
+            return FlowCommandAbi.FlowOrder.RESULT.getInt(order);
         }
     }
 

@@ -2,8 +2,8 @@ package io.weir.packet;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.MapShape;
-import io.weir.dataplane.abi.OrderAbi;
 import io.weir.dataplane.flows.ShadowTable;
 import io.weir.flow.FlowRecord;
 import io.weir.model.IpAddress.Family;
@@ -151,9 +151,9 @@ class ShadowRaceTest {
 
     private static void assertState(DataPath path, Tables tables) {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment state = OrderAbi.ShadowState.LAYOUT.allocate(arena);
+            MemorySegment state = FlowCommandAbi.ShadowState.LAYOUT.allocate(arena);
             path.objects().map(MapShape.SHADOW_STATE).lookup(Installation.number(0, arena), state);
-            assertThat(OrderAbi.ShadowState.ALL.get(state))
+            assertThat(FlowCommandAbi.ShadowState.ALL.get(state))
                     .isEqualTo(tables.shadows().size());
         }
         ShadowTable shadows = path.shadows();

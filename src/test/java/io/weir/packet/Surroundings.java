@@ -1,7 +1,7 @@
 package io.weir.packet;
 
 import io.weir.linux.NetworkNamespace;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.IpAddress.Family;
 import io.weir.testing.Namespaces;
 import java.util.EnumMap;
@@ -34,7 +34,7 @@ public final class Surroundings implements AutoCloseable {
             namespaces.in(BALANCER, interfaces() + addresses() + neighbours() + routes());
             inside(() -> {
                 for (Side side : Side.values()) {
-                    indices.put(side, Interfaces.index(side.device()).orElseThrow());
+                    indices.put(side, NetworkInterfaces.index(side.device()).orElseThrow());
                 }
                 return null;
             });

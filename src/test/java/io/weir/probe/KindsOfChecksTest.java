@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class KindsOfChecksTest {
 
     private List<String> program = List.of();
-    private final HealthChecks checks = new HealthChecks(Detours.NONE, () -> Map.of("probe", program));
+    private final HealthChecks checks = new HealthChecks(DsrCheckRouter.NONE, () -> Map.of("probe", program));
 
     @AfterEach
     void close() {

@@ -26,7 +26,7 @@ class ProcessReaperTest {
 
     private final List<ProcessHandle> children = new ArrayList<>();
     private final HealthChecks checks = new HealthChecks(
-            Detours.NONE,
+            DsrCheckRouter.NONE,
             () -> Map.of("probe", List.of("/bin/sh", directory.resolve("probe").toString())));
 
     @BeforeEach

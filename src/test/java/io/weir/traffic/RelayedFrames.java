@@ -5,7 +5,7 @@ import io.weir.linux.bpf.BpfLink;
 import io.weir.linux.bpf.BpfProgram;
 import io.weir.linux.bpf.Xdp;
 import io.weir.linux.bpf.XdpSocket;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.testing.Run;
 
 /**
@@ -46,7 +46,7 @@ final class RelayedFrames implements FrameSource {
     }
 
     private static int index(String device) {
-        return Interfaces.index(device).orElseThrow(() -> new IllegalStateException("no interface " + device));
+        return NetworkInterfaces.index(device).orElseThrow(() -> new IllegalStateException("no interface " + device));
     }
 
     private static void remove() {

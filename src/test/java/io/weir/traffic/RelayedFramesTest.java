@@ -13,7 +13,7 @@ import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.BpfObject;
 import io.weir.linux.bpf.BpfProgram;
 import io.weir.linux.bpf.Xdp;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.testing.Clang;
 import io.weir.testing.LabTest;
 import io.weir.testing.Namespaces;
@@ -96,7 +96,7 @@ class RelayedFramesTest {
     }
 
     private static int index(String device) {
-        return Interfaces.index(device).orElseThrow();
+        return NetworkInterfaces.index(device).orElseThrow();
     }
 
     private static long read(BpfMap numbers, int key) {

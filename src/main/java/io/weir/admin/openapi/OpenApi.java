@@ -3,7 +3,7 @@ package io.weir.admin.openapi;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.weir.admin.Refusal.ErrorView;
+import io.weir.admin.HttpError.ErrorView;
 import io.weir.admin.routes.Route;
 import io.weir.admin.routes.Route.Access;
 import io.weir.admin.routes.Route.Parameter;

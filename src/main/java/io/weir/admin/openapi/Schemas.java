@@ -6,10 +6,10 @@ import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.weir.admin.Refusals;
+import io.weir.admin.HttpErrors;
 import io.weir.admin.routes.Shape;
+import io.weir.admin.views.ApiJson;
 import io.weir.admin.views.ConfigShape;
-import io.weir.admin.views.Json;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -39,7 +39,7 @@ final class Schemas {
 
     /** @param configuration {@link io.weir.admin.ConfigCodec#schemas} */
     Schemas(Map<String, Object> configuration) {
-        configuration.forEach((name, schema) -> written.set(name, Json.node(schema)));
+        configuration.forEach((name, schema) -> written.set(name, ApiJson.node(schema)));
     }
 
     private static ObjectNode requests() {
@@ -156,7 +156,7 @@ final class Schemas {
     private static ObjectNode constants(Class<?> type) {
         ObjectNode schema = type("string");
         ArrayNode names = schema.putArray("enum");
-        Arrays.stream(type.getEnumConstants()).forEach(constant -> names.add(Refusals.kebab((Enum<?>) constant)));
+        Arrays.stream(type.getEnumConstants()).forEach(constant -> names.add(HttpErrors.kebab((Enum<?>) constant)));
         return schema;
     }
 

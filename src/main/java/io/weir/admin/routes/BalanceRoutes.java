@@ -24,10 +24,10 @@ final class BalanceRoutes {
         return List.of(
                 Route.get("lb", "How targets are chosen")
                         .answers(Shape.of(LoadBalancingView.class))
-                        .by(request -> Answer.ok(view())),
+                        .by(request -> RouteResponse.ok(view())),
                 Route.post("lb/update", "Changes nothing: least connections always compares the present connections")
                         .answers(Shape.of(LoadBalancingView.class))
-                        .by(request -> Answer.ok(view())),
+                        .by(request -> RouteResponse.ok(view())),
                 Route.put("statistics", "Keep statistics of every connection, or stop it")
                         .takes(Shape.of(StatisticsView.class))
                         .answers(Shape.of(StatisticsView.class))
@@ -42,11 +42,11 @@ final class BalanceRoutes {
                 balancing.updateInterval().toMillis());
     }
 
-    private Answer enable(Request request) {
+    private RouteResponse enable(Request request) {
         Fields fields = request.fields();
         boolean enabled = fields.flag("enabled");
         fields.close();
         node.operations().enableStatistics(enabled);
-        return Answer.ok(new StatisticsView(enabled));
+        return RouteResponse.ok(new StatisticsView(enabled));
     }
 }

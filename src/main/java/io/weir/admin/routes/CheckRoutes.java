@@ -1,7 +1,7 @@
 package io.weir.admin.routes;
 
+import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
-import io.weir.admin.Refusal;
 import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot;
 import io.weir.model.Endpoint;
@@ -30,31 +30,31 @@ final class CheckRoutes {
                 .by(this::check));
     }
 
-    private Answer check(Request request) {
+    private RouteResponse check(Request request) {
         Probe probe = probe(request.body());
-        return Answer.ok(ProbeRoutes.view(node.operations().health().once(probe)))
+        return RouteResponse.ok(ProbeRoutes.view(node.operations().health().once(probe)))
                 .about(probe.target().toString());
     }
 
     private Probe probe(Object body) {
         if (!(body instanceof Map<?, ?> map)) {
-            throw Refusal.invalid("", "the body is an object such as {\"target\": \"10.0.0.1:8080\"}");
+            throw HttpError.invalid("", "the body is an object such as {\"target\": \"10.0.0.1:8080\"}");
         }
         Map<Object, Object> keys = new HashMap<>(map);
         Endpoint target = TargetRoutes.target(text(keys, "target")
-                .orElseThrow(() -> Refusal.invalid("target", "is missing; write " + TargetRoutes.TARGET)));
+                .orElseThrow(() -> HttpError.invalid("target", "is missing; write " + TargetRoutes.TARGET)));
         Optional<String> proxy = text(keys, "proxy");
         Probe base =
                 proxy.map(name -> configured(name, target)).orElseGet(() -> new Probe(target, HealthCheck.DEFAULT));
         HealthCheck check = node.config().healthCheck(keys, base.check());
         if (check.type() == Type.COMMAND) {
-            throw Refusal.invalid("type", "a command runs only for a configured target: POST to its own check");
+            throw HttpError.invalid("type", "a command runs only for a configured target: POST to its own check");
         }
         if (check.type() == Type.NONE) {
-            throw Refusal.invalid("type", "write a kind of check, such as tcp or http");
+            throw HttpError.invalid("type", "write a kind of check, such as tcp or http");
         }
         if (check.needsPort() && !target.hasPort() && check.port().isEmpty()) {
-            throw Refusal.invalid("port", "is missing: the target '" + target + "' has none to check");
+            throw HttpError.invalid("port", "is missing: the target '" + target + "' has none to check");
         }
         Probe probe = new Probe(target, base.name(), check);
         return proxy.flatMap(node.operations().status()::proxy)
@@ -70,7 +70,7 @@ final class CheckRoutes {
         if (value instanceof String text) {
             return Optional.of(text);
         }
-        throw Refusal.invalid(name, "write a string");
+        throw HttpError.invalid(name, "write a string");
     }
 
     /** The check that a target has by the configuration, also if checks are switched off. */

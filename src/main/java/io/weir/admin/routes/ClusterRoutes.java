@@ -1,7 +1,7 @@
 package io.weir.admin.routes;
 
+import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
-import io.weir.admin.Refusal;
 import io.weir.admin.views.ClusterViews;
 import io.weir.admin.views.ClusterViews.ClusterNodeView;
 import io.weir.admin.views.ClusterViews.ClusterSyncView;
@@ -39,10 +39,10 @@ final class ClusterRoutes {
         return List.of(
                 Route.get("cluster/status", "How the node stands among its peers")
                         .answers(Shape.of(ClusterView.class))
-                        .by(request -> Answer.ok(ClusterViews.status(cluster))),
+                        .by(request -> RouteResponse.ok(ClusterViews.status(cluster))),
                 Route.get("cluster/nodes", "All nodes of the cluster, by id")
                         .answers(new Shape.MapOf(Shape.of(ClusterNodeView.class)))
-                        .by(request -> Answer.ok(ClusterViews.nodes(cluster))),
+                        .by(request -> RouteResponse.ok(ClusterViews.nodes(cluster))),
                 Route.delete(
                                 "cluster/nodes/{node}",
                                 "Forget a node that is dead or has left, on this node and its running peers")
@@ -50,17 +50,17 @@ final class ClusterRoutes {
                         .by(this::forget),
                 Route.get("cluster/sync", "Whether facts and connections of the peers are known here")
                         .answers(Shape.of(ClusterSyncView.class))
-                        .by(request -> Answer.ok(ClusterViews.sync(cluster.status()))),
+                        .by(request -> RouteResponse.ok(ClusterViews.sync(cluster.status()))),
                 Route.post(
                                 "cluster/sync",
                                 "Exchange facts and compare connections with all peers now, and wait until all agree")
-                        .by(request -> Answer.ok(done(cluster.synchronise(), dead()))),
+                        .by(request -> RouteResponse.ok(done(cluster.synchronise(), dead()))),
                 Route.post("cluster/broadcast", "Say something about a target to all nodes, whatever their checks find")
                         .takes(Shape.config("FactRequest"))
                         .by(this::broadcast));
     }
 
-    private Answer forget(Request request) {
+    private RouteResponse forget(Request request) {
         String name = request.path("node");
         List<ClusterNode> named = cluster.status().nodes().stream()
                 // A replacement has the same host name, and both are then shown with their ids.
@@ -68,7 +68,7 @@ final class ClusterRoutes {
                         || Set.of(name, name + " (" + one.node() + ")").contains(cluster.nameOf(one.node())))
                 .toList();
         if (named.isEmpty()) {
-            throw new Refusal(
+            throw new HttpError(
                     404,
                     "unknown-node",
                     "'weir cluster nodes' lists no node " + name
@@ -77,11 +77,11 @@ final class ClusterRoutes {
         List<ClusterNode> gone =
                 named.stream().filter(one -> !one.state().isPresent()).toList();
         (gone.isEmpty() ? named : gone).forEach(one -> cluster.forget(one.node()));
-        return Answer.done(name
+        return RouteResponse.done(name
                 + " is forgotten; if it is among the :seeds and will not be replaced, take it out of each node's file");
     }
 
-    private Answer broadcast(Request request) {
+    private RouteResponse broadcast(Request request) {
         Fields fields = request.fields();
         String proxy = fields.requiredText("proxy", "write the name of a proxy");
         String text = fields.requiredText("target", "write " + TargetRoutes.TARGET);
@@ -102,7 +102,7 @@ final class ClusterRoutes {
                     case "drained" -> new Decision.Drained(target, timeout.orElseGet(this::drainTimeout));
                     default -> new Decision.Undrained(target);
                 });
-        return Answer.done("all nodes are told that " + target.endpoint() + " of " + proxy + " is " + fact)
+        return RouteResponse.done("all nodes are told that " + target.endpoint() + " of " + proxy + " is " + fact)
                 .about(target + " is " + fact);
     }
 
@@ -125,13 +125,13 @@ final class ClusterRoutes {
     }
 
     /** @param dead dead nodes, whether or not they were asked */
-    private Answer.Done done(SyncResult result, Set<NodeId> dead) {
+    private RouteResponse.Done done(SyncResult result, Set<NodeId> dead) {
         List<String> parts = new ArrayList<>();
         if (result.isAlone()) {
             parts.add("no peer is alive, so there is nothing to compare");
             named(parts, "dead: ", dead);
             parts.add("'weir cluster nodes' names those that were met");
-            return new Answer.Done(dead.isEmpty(), String.join("; ", parts));
+            return new RouteResponse.Done(dead.isEmpty(), String.join("; ", parts));
         }
         named(parts, "in sync with ", result.agreed());
         named(parts, "not in sync after " + SyncResult.PATIENCE.toSeconds() + " s with ", result.behind());
@@ -139,7 +139,7 @@ final class ClusterRoutes {
         Set<NodeId> before = new HashSet<>(dead);
         before.removeAll(result.gone());
         named(parts, "dead: ", before);
-        return new Answer.Done(
+        return new RouteResponse.Done(
                 result.isComplete() && dead.isEmpty(), "facts and connections compared: " + String.join("; ", parts));
     }
 

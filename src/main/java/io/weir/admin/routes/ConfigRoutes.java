@@ -1,8 +1,8 @@
 package io.weir.admin.routes;
 
+import io.weir.admin.HttpErrors;
 import io.weir.admin.ManagedNode;
-import io.weir.admin.Refusals;
-import io.weir.admin.views.Json;
+import io.weir.admin.views.ApiJson;
 import io.weir.model.Change;
 import io.weir.model.Desired;
 import io.weir.model.MappedList;
@@ -41,7 +41,7 @@ final class ConfigRoutes {
         List<Route> routes = new ArrayList<>();
         routes.add(Route.get("config", "What is configured now, under the keys of the file; without secrets")
                 .answers(Shape.config("Configuration"))
-                .by(request -> Answer.ok(new Json.Tree(
+                .by(request -> RouteResponse.ok(new ApiJson.Tree(
                         request.may(Route.Access.WRITE)
                                 ? node.config().tree(desired())
                                 : node.config().readOnlyTree(desired())))));
@@ -69,14 +69,14 @@ final class ConfigRoutes {
                         }));
     }
 
-    private static Answer answer(ManagedNode.Outcome outcome) {
-        return Answer.ok(new ReloadView(true, outcome.message(), MappedList.of(outcome.changes(), ChangeView::of)));
+    private static RouteResponse answer(ManagedNode.Outcome outcome) {
+        return RouteResponse.ok(new ReloadView(true, outcome.message(), MappedList.of(outcome.changes(), ChangeView::of)));
     }
 
     private Desired desired() {
         return node.operations()
                 .status()
                 .desired()
-                .orElseThrow(() -> Refusals.unavailable("not-configured", "no configuration is applied yet"));
+                .orElseThrow(() -> HttpErrors.unavailable("not-configured", "no configuration is applied yet"));
     }
 }

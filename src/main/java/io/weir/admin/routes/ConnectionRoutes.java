@@ -1,9 +1,9 @@
 package io.weir.admin.routes;
 
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
+import io.weir.admin.HttpError;
+import io.weir.admin.HttpErrors;
 import io.weir.admin.ManagedNode;
-import io.weir.admin.Refusal;
-import io.weir.admin.Refusals;
 import io.weir.admin.routes.Route.Access;
 import io.weir.api.Connections;
 import io.weir.model.Cidr;
@@ -150,10 +150,10 @@ final class ConnectionRoutes {
                         .by(this::failed),
                 filtered(Route.get("connections/count", "The number of connections, including closing ones"))
                         .answers(Shape.of(CountView.class))
-                        .by(request -> Answer.ok(new CountView(totals(request).connections()))),
+                        .by(request -> RouteResponse.ok(new CountView(totals(request).connections()))),
                 filtered(Route.get("connections/stats", "Connections by state, and their traffic"))
                         .answers(Shape.of(ConnectionStatsView.class))
-                        .by(request -> Answer.ok(view(totals(request)))));
+                        .by(request -> RouteResponse.ok(view(totals(request)))));
     }
 
     private static Route filtered(Route route) {
@@ -184,17 +184,17 @@ final class ConnectionRoutes {
             try {
                 return parser.apply(text);
             } catch (IllegalArgumentException refused) {
-                throw Refusal.invalid("?" + name, String.valueOf(refused.getMessage()));
+                throw HttpError.invalid("?" + name, String.valueOf(refused.getMessage()));
             }
         });
     }
 
     private static <E extends Enum<E>> E constant(E[] all, String text) {
         return Arrays.stream(all)
-                .filter(one -> Refusals.kebab(one).equalsIgnoreCase(text))
+                .filter(one -> HttpErrors.kebab(one).equalsIgnoreCase(text))
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException("write one of "
-                        + Arrays.stream(all).map(Refusals::kebab).collect(Collectors.joining(", "))));
+                        + Arrays.stream(all).map(HttpErrors::kebab).collect(Collectors.joining(", "))));
     }
 
     private <T> T alone(Supplier<T> walk) {
@@ -206,26 +206,26 @@ final class ConnectionRoutes {
         }
     }
 
-    private Answer page(Request request) {
+    private RouteResponse page(Request request) {
         ConnectionFilter filter = filter(request);
         Optional<Cursor> after = parsed(request, "after", Cursor::parse);
         int limit = request.wholeQuery("limit", 1, LARGEST_PAGE).orElse(PAGE);
         Page page = alone(() -> connections.list(filter, after, limit));
-        return Answer.ok(new PageView(
+        return RouteResponse.ok(new PageView(
                 IntStream.range(0, page.connections().size())
                         .mapToObj(i -> view(page.connections().get(i), page.source(i)))
                         .toList(),
                 page.next().map(Cursor::toString)));
     }
 
-    private Answer failed(Request request) {
+    private RouteResponse failed(Request request) {
         ConnectionFilter filter = filter(request);
         if (filter.state().isPresent()) {
-            throw Refusal.invalid("?state", "a failed connection has no state; leave it out");
+            throw HttpError.invalid("?state", "a failed connection has no state; leave it out");
         }
         int limit = request.wholeQuery("limit", 1, LARGEST_PAGE).orElse(PAGE);
         List<FailedConnection> latest = alone(() -> node.diagnosis().failures().latest(filter, limit));
-        return Answer.ok(new FailuresView(
+        return RouteResponse.ok(new FailuresView(
                 latest.stream()
                         .map(failed -> FailedView.of(failed, node.diagnosis()))
                         .toList(),
@@ -272,11 +272,11 @@ final class ConnectionRoutes {
                 totals.traffic().bytesToClient());
     }
 
-    private Answer end(Request request) {
+    private RouteResponse end(Request request) {
         ConnectionFilter filter = filter(request);
         if (filter.equals(ConnectionFilter.ALL) && !request.query("all").equals(Optional.of("true"))) {
-            throw Refusal.invalid("?all", "name a filter, or say ?all=true to end every connection");
+            throw HttpError.invalid("?all", "name a filter, or say ?all=true to end every connection");
         }
-        return Answer.ok(new EndedView(alone(() -> connections.end(filter))));
+        return RouteResponse.ok(new EndedView(alone(() -> connections.end(filter))));
     }
 }

@@ -3,9 +3,9 @@ package io.weir.admin.routes;
 
 import static io.weir.admin.routes.ConnectionRoutes.parsed;
 
+import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
-import io.weir.admin.Refusal;
-import io.weir.admin.views.Json;
+import io.weir.admin.views.ApiJson;
 import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot;
 import io.weir.model.Cidr;
@@ -89,7 +89,7 @@ record DiagnosisRoutes(ManagedNode node, EventStreams events) {
                         .query("udp", "true: it is UDP", Shape.of(boolean.class))
                         .query("sni", "the server name of its TLS hello", Shape.of(String.class))
                         .answers(Shape.of(Explanation.class))
-                        .by(request -> Answer.ok(node.diagnosis().explain(question(request), node.cluster()::nameOf))),
+                        .by(request -> RouteResponse.ok(node.diagnosis().explain(question(request), node.cluster()::nameOf))),
                 Route.post(
                                 "trace",
                                 "Packets as they pass, as server-sent events; an event 'omitted' counts those that were left out")
@@ -102,11 +102,11 @@ record DiagnosisRoutes(ManagedNode node, EventStreams events) {
 
     private static Question question(Request request) {
         Endpoint client = parsed(request, "client", TargetName::address)
-                .orElseThrow(() -> Refusal.invalid("?client", "is missing; write the client's address"));
+                .orElseThrow(() -> HttpError.invalid("?client", "is missing; write the client's address"));
         Endpoint vip = parsed(request, "vip", Endpoint::parse)
-                .orElseThrow(() -> Refusal.invalid("?vip", "is missing; write an address and a port"));
+                .orElseThrow(() -> HttpError.invalid("?vip", "is missing; write an address and a port"));
         if (client.address().family() != vip.address().family()) {
-            throw Refusal.invalid(
+            throw HttpError.invalid(
                     "?vip",
                     "the client and the VIP are of different address families; name both in the one that the client uses");
         }
@@ -118,7 +118,7 @@ record DiagnosisRoutes(ManagedNode node, EventStreams events) {
                 parsed(request, "sni", SniRoute::normalised));
     }
 
-    private Answer trace(Request request) {
+    private RouteResponse trace(Request request) {
         Optional<String> proxy = request.query("proxy");
         proxy.ifPresent(name -> ProxyRoutes.require(node, name));
         Supplier<Optional<Integer>> number =
@@ -126,12 +126,12 @@ record DiagnosisRoutes(ManagedNode node, EventStreams events) {
         Optional<Endpoint> target = parsed(request, "target", TargetName::address);
         target.ifPresent(this::requireTarget);
         Inspection.Filter filter = new Inspection.Filter(parsed(request, "client", Cidr::parse), number.get(), target);
-        return Answer.ok((Answer.Stream) response -> {
+        return RouteResponse.ok((RouteResponse.Stream) response -> {
             try (Inspection.Trace trace = node.diagnosis()
                     .inspection()
                     .trace(filter)
                     .orElseThrow(
-                            () -> new Refusal(409, "not-now", "another trace runs on this node; end that one first"))) {
+                            () -> new HttpError(409, "not-now", "another trace runs on this node; end that one first"))) {
                 response.setContentType("text/event-stream");
                 response.setHeader("X-Accel-Buffering", "no");
                 pump(trace, () -> number.get().equals(filter.proxy()), response.getOutputStream());
@@ -160,7 +160,7 @@ record DiagnosisRoutes(ManagedNode node, EventStreams events) {
         for (int polls = 0; mayGoOn.getAsBoolean() && hasProxy.getAsBoolean(); polls++) {
             for (TracedPacket packet : trace.read()) {
                 out.write(("event: packet\ndata: "
-                                + new String(Json.bytes(PacketView.of(packet)), StandardCharsets.UTF_8) + "\n\n")
+                                + new String(ApiJson.bytes(PacketView.of(packet)), StandardCharsets.UTF_8) + "\n\n")
                         .getBytes(StandardCharsets.UTF_8));
             }
             if (polls % POLLS_TO_HEARTBEAT == 0) {

@@ -1,11 +1,11 @@
 package io.weir.admin.routes;
 
+import io.weir.admin.HttpError;
+import io.weir.admin.HttpErrors;
 import io.weir.admin.ManagedNode;
-import io.weir.admin.Refusal;
-import io.weir.admin.Refusals;
 import io.weir.admin.routes.Route.Access;
+import io.weir.admin.views.ApiJson;
 import io.weir.admin.views.EventView;
-import io.weir.admin.views.Json;
 import io.weir.engine.Notice;
 import io.weir.engine.RouteChange;
 import io.weir.model.Feed;
@@ -65,7 +65,7 @@ public final class EventStreams implements AutoCloseable {
         return List.of(
                 Route.get("events/recent", "The latest events but weights and connections, the newest first")
                         .answers(Shape.listOf(EventView.class))
-                        .by(request -> Answer.ok(recent.latest())),
+                        .by(request -> RouteResponse.ok(recent.latest())),
                 Route.get("events", "What becomes otherwise from now on, as server-sent events")
                         .query(
                                 "kinds",
@@ -73,7 +73,7 @@ public final class EventStreams implements AutoCloseable {
                                         + "; without it all but " + EventView.DNS + " and " + EventView.CONNECTIONS,
                                 Shape.of(String.class))
                         .answers(new Shape.Events(Shape.of(EventView.class)))
-                        .by(request -> Answer.ok(stream(request))));
+                        .by(request -> RouteResponse.ok(stream(request))));
     }
 
     /** Starts to remember events, and to bound what waits for readers that are stuck. */
@@ -93,15 +93,15 @@ public final class EventStreams implements AutoCloseable {
         });
     }
 
-    private Answer.Stream stream(Request request) {
+    private RouteResponse.Stream stream(Request request) {
         Set<String> kinds = request.query("kinds")
                 .map(text -> new TreeSet<>(List.of(text.split(","))))
                 .orElseGet(() -> new TreeSet<>(EventView.COMMON));
         if (kinds.isEmpty() || !EventView.KINDS.containsAll(kinds)) {
-            throw Refusal.invalid("?kinds", "the kinds are " + String.join(", ", EventView.KINDS));
+            throw HttpError.invalid("?kinds", "the kinds are " + String.join(", ", EventView.KINDS));
         }
         if (kinds.contains(EventView.CONNECTIONS) && !request.may(Access.CLIENTS)) {
-            throw new Refusal(
+            throw new HttpError(
                     403,
                     "foreign-origin",
                     "without a key, pages of any origin may not see clients; name the page's origin in :allowed-origins,"
@@ -113,7 +113,7 @@ public final class EventStreams implements AutoCloseable {
     private void write(HttpServletResponse response, Set<String> kinds) {
         if (open.incrementAndGet() > STREAMS) {
             open.decrementAndGet();
-            throw Refusals.unavailable("too-many-streams", "more than " + STREAMS + " readers of events; close one");
+            throw HttpErrors.unavailable("too-many-streams", "more than " + STREAMS + " readers of events; close one");
         }
         try (Sources sources = new Sources(kinds)) {
             response.setContentType("text/event-stream");
@@ -215,7 +215,7 @@ public final class EventStreams implements AutoCloseable {
 
     private static void append(StringBuilder text, EventView view, Set<String> kinds) {
         if (kinds.contains(view.kind())) {
-            String json = new String(Json.bytes(view), StandardCharsets.UTF_8);
+            String json = new String(ApiJson.bytes(view), StandardCharsets.UTF_8);
             text.append("event: ")
                     .append(view.kind())
                     .append("\ndata: ")

@@ -1,7 +1,7 @@
 package io.weir.admin.routes;
 
-import io.weir.admin.Refusal;
-import io.weir.admin.Refusal.Detail;
+import io.weir.admin.HttpError;
+import io.weir.admin.HttpError.Detail;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -15,10 +15,10 @@ final class Fields {
     private final List<Detail> wrong = new ArrayList<>();
     private final List<String> known = new ArrayList<>();
 
-    /** @throws Refusal if the body is not an object */
+    /** @throws HttpError if the body is not an object */
     Fields(Object body) {
         if (!(body instanceof Map<?, ?> map)) {
-            throw Refusal.invalid("", "the body is an object such as {\"key\": \"value\"}");
+            throw HttpError.invalid("", "the body is an object such as {\"key\": \"value\"}");
         }
         map.forEach((key, value) -> left.put(String.valueOf(key), value));
     }
@@ -121,14 +121,14 @@ final class Fields {
         return whole(name, min, max).map(Long::intValue).orElse(min);
     }
 
-    /** @throws Refusal with all errors */
+    /** @throws HttpError with all errors */
     void close() {
         left.keySet().stream()
                 .sorted()
                 .forEach(name ->
                         wrong.add(new Detail(name, "unknown key; the known ones are " + String.join(", ", known))));
         if (!wrong.isEmpty()) {
-            throw Refusal.invalid(wrong);
+            throw HttpError.invalid(wrong);
         }
     }
 }

@@ -23,7 +23,7 @@ final class InterfaceRoutes {
                                 "interfaces",
                                 "All interfaces that are wanted, with how they are attached or why they are not")
                         .answers(Shape.listOf(InterfaceView.class))
-                        .by(request -> Answer.ok(all())),
+                        .by(request -> RouteResponse.ok(all())),
                 Route.post("interfaces", "Attach the data path to interfaces")
                         .takes(Shape.of(InterfacesView.class))
                         .answers(Shape.listOf(InterfaceView.class))
@@ -37,17 +37,17 @@ final class InterfaceRoutes {
         return node.operations().interfaces().list().stream().map(Views::of).toList();
     }
 
-    private Answer attach(Request request) {
+    private RouteResponse attach(Request request) {
         Fields fields = request.fields();
         List<String> names = fields.texts("interfaces", "write a list of interface names, at least one");
         fields.close();
         node.operations().interfaces().attach(names);
-        return Answer.ok(all()).about(String.join(", ", names));
+        return RouteResponse.ok(all()).about(String.join(", ", names));
     }
 
-    private Answer detach(Request request) {
+    private RouteResponse detach(Request request) {
         String name = request.path("name");
         node.operations().interfaces().detach(List.of(name));
-        return Answer.done("the data path is off " + name + " until it is attached again");
+        return RouteResponse.done("the data path is off " + name + " until it is attached again");
     }
 }

@@ -39,7 +39,7 @@ final class LatencyRoutes {
         return List.of(Route.get(
                         "latencies", "How long targets take to answer and connections last, while statistics are kept")
                 .answers(Shape.listOf(LatenciesView.class))
-                .byListing(request -> Answer.ok(new TreeMap<>(node.stats().latencies())
+                .byListing(request -> RouteResponse.ok(new TreeMap<>(node.stats().latencies())
                         .entrySet().stream()
                                 .map(entry -> view(entry.getKey(), entry.getValue()))
                                 .toList())));

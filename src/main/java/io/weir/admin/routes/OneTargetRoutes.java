@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.admin.routes;
 
+import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
-import io.weir.admin.Refusal;
 import io.weir.model.Desired;
 import io.weir.model.Destination;
 import io.weir.model.Group;
@@ -43,7 +43,7 @@ record OneTargetRoutes(ManagedNode node) {
                 Shape.of(int.class));
     }
 
-    private Answer change(Request request, BiFunction<Request, Proxy, List<Target>> targets) {
+    private RouteResponse change(Request request, BiFunction<Request, Proxy, List<Target>> targets) {
         String name = request.path("name");
         return RevisionRoutes.answer(RevisionRoutes.of(node).change(before -> {
             Proxy proxy = before.proxies().stream()
@@ -52,7 +52,7 @@ record OneTargetRoutes(ManagedNode node) {
                     .orElseThrow(() -> ProxyRoutes.unknown(name));
             List<Target> next = targets.apply(request, proxy);
             if (next.isEmpty() || next.size() > Group.MAX_TARGETS) {
-                throw Refusal.invalid(
+                throw HttpError.invalid(
                         "",
                         "a proxy has 1 to " + Group.MAX_TARGETS + " targets, and '" + name + "' would have "
                                 + next.size());
@@ -74,7 +74,7 @@ record OneTargetRoutes(ManagedNode node) {
         List<Target> others = proxy.defaultGroup().targets();
         Target target = parsed(request.path("target"), proxy);
         if (others.stream().anyMatch(other -> other.destination().equals(target.destination()))) {
-            throw new Refusal(
+            throw new HttpError(
                     409,
                     "duplicate-name",
                     "proxy '" + proxy.name() + "' has " + target.destination().text() + " already");
@@ -82,7 +82,7 @@ record OneTargetRoutes(ManagedNode node) {
         int weight = weight(request)
                 .or(() -> Optional.of(others.getFirst().weight())
                         .filter(first -> others.stream().allMatch(other -> other.weight() == first)))
-                .orElseThrow(() -> Refusal.invalid(
+                .orElseThrow(() -> HttpError.invalid(
                         "",
                         "the targets of '" + proxy.name() + "' have different weights: name one for the new target"));
         return Stream.concat(others.stream(), Stream.of(new Target(target.destination(), weight, target.healthCheck())))
@@ -93,7 +93,7 @@ record OneTargetRoutes(ManagedNode node) {
         Target named = named(request, proxy);
         Target next = new Target(
                 named.destination(),
-                weight(request).orElseThrow(() -> Refusal.invalid("?weight", "is missing")),
+                weight(request).orElseThrow(() -> HttpError.invalid("?weight", "is missing")),
                 named.healthCheck());
         return proxy.defaultGroup().targets().stream()
                 .map(target -> target.equals(named) ? next : target)
@@ -119,7 +119,7 @@ record OneTargetRoutes(ManagedNode node) {
                 .filter(target -> target.destination().text().equalsIgnoreCase(canonical)
                         || group.options(target).name().equals(Optional.of(text)))
                 .findFirst()
-                .orElseThrow(() -> new Refusal(
+                .orElseThrow(() -> new HttpError(
                         404,
                         "unknown-target",
                         "the :default-target of '" + proxy.name() + "' has no " + text
@@ -137,7 +137,7 @@ record OneTargetRoutes(ManagedNode node) {
     private String canonical(String text, Proxy proxy) {
         try {
             return parsed(text.replaceFirst(":any$", ""), proxy).destination().text();
-        } catch (Refusal name) {
+        } catch (HttpError name) {
             return text;
         }
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.admin.routes;
 
+import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
-import io.weir.admin.Refusal;
 import io.weir.api.Persistence;
 import io.weir.model.IpAddress;
 import java.util.List;
@@ -41,12 +41,12 @@ record PersistenceRoutes(ManagedNode node) {
                 .query("server", "only the clients of this address", Shape.of(String.class));
     }
 
-    private Answer list(Request request) {
+    private RouteResponse list(Request request) {
         int limit = request.wholeQuery("limit", 1, MOST_LISTED).orElse(LISTED);
         Persistence.Filter filter = filter(request);
         request.admitRows();
         List<Persistence.Entry> entries = node.persistence().list(filter);
-        return Answer.ok(new StoredClientsView(
+        return RouteResponse.ok(new StoredClientsView(
                 entries.size(),
                 entries.stream()
                         .limit(limit)
@@ -58,12 +58,12 @@ record PersistenceRoutes(ManagedNode node) {
                         .toList()));
     }
 
-    private Answer clear(Request request) {
+    private RouteResponse clear(Request request) {
         Persistence.Filter filter = filter(request);
         if (filter.equals(Persistence.Filter.ALL) != request.flag("all")) {
-            throw Refusal.invalid("?all", "name a proxy, a client or a server, or else say all=true");
+            throw HttpError.invalid("?all", "name a proxy, a client or a server, or else say all=true");
         }
-        return Answer.ok(new ClearedView(node.persistence().clear(filter)));
+        return RouteResponse.ok(new ClearedView(node.persistence().clear(filter)));
     }
 
     private static Persistence.Filter filter(Request request) {
@@ -74,7 +74,7 @@ record PersistenceRoutes(ManagedNode node) {
         try {
             return request.query(name).map(IpAddress::parse);
         } catch (IllegalArgumentException none) {
-            throw Refusal.invalid("?" + name, none.getMessage() + "; write an address without a port");
+            throw HttpError.invalid("?" + name, none.getMessage() + "; write an address without a port");
         }
     }
 }

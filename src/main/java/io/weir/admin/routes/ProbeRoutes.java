@@ -1,7 +1,7 @@
 package io.weir.admin.routes;
 
+import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
-import io.weir.admin.Refusal;
 import io.weir.model.IpAddress;
 import io.weir.probe.CheckResult;
 import io.weir.probe.NameStatus;
@@ -51,7 +51,7 @@ final class ProbeRoutes {
                         .by(this::check),
                 Route.get("dns", "The host names of targets, with their addresses")
                         .answers(Shape.listOf(NameView.class))
-                        .byListing(request -> Answer.ok(node.operations().dns().list().stream()
+                        .byListing(request -> RouteResponse.ok(node.operations().dns().list().stream()
                                 .map(ProbeRoutes::view)
                                 .toList())),
                 Route.post("dns/{hostname}/resolve", "Resolve a host name now")
@@ -60,10 +60,10 @@ final class ProbeRoutes {
                         .by(this::resolve));
     }
 
-    private Answer check(Request request) {
+    private RouteResponse check(Request request) {
         String proxy = request.path("proxy");
         ProxyRoutes.require(node, proxy);
-        return Answer.ok(view(node.operations()
+        return RouteResponse.ok(view(node.operations()
                 .health()
                 .checkNow(proxy, TargetRoutes.target(request.path("target")))
                 .toCompletableFuture()
@@ -82,12 +82,12 @@ final class ProbeRoutes {
         return Optional.of(latency.toNanos() / 1000 / 1e3);
     }
 
-    private Answer resolve(Request request) {
+    private RouteResponse resolve(Request request) {
         String host = request.path("hostname");
         if (node.operations().dns().find(host).isEmpty()) {
-            throw new Refusal(404, "unknown-name", "no target has the name " + host);
+            throw new HttpError(404, "unknown-name", "no target has the name " + host);
         }
-        return Answer.ok(view(
+        return RouteResponse.ok(view(
                 node.operations().dns().resolveNow(host).toCompletableFuture().join()));
     }
 

@@ -1,7 +1,7 @@
 package io.weir.admin.routes;
 
+import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
-import io.weir.admin.Refusal;
 import io.weir.admin.views.Views;
 import io.weir.admin.views.Views.ProxyView;
 import io.weir.config.setup.BackendDraft;
@@ -32,7 +32,7 @@ final class ProxyRoutes {
         return List.of(
                 Route.get("proxies", "All proxies, in the order of the configuration")
                         .answers(Shape.listOf(ProxyView.class))
-                        .by(request -> Answer.ok(
+                        .by(request -> RouteResponse.ok(
                                 MappedList.of(node.operations().proxies().list(), views::of))),
                 Route.post("proxies", "Add a proxy")
                         .takes(Shape.config("Proxy"))
@@ -41,13 +41,13 @@ final class ProxyRoutes {
                 Route.get("proxies/{name}", "One proxy")
                         .with("name", "of the proxy")
                         .answers(Shape.of(ProxyView.class))
-                        .by(request -> Answer.ok(find(request.path("name")))),
+                        .by(request -> RouteResponse.ok(find(request.path("name")))),
                 Route.get(
                                 "proxies/{name}/backend",
                                 "What a Linux server needs to be its target in direct server return; 409 in another mode")
                         .with("name", "of the proxy")
                         .answers(Shape.of(BackendView.class))
-                        .by(request -> Answer.ok(backend(request.path("name")))),
+                        .by(request -> RouteResponse.ok(backend(request.path("name")))),
                 Route.delete("proxies/{name}", "Remove a proxy; its established connections go on")
                         .with("name", "of the proxy")
                         .by(this::remove),
@@ -75,9 +75,9 @@ final class ProxyRoutes {
     private BackendView backend(String name) {
         Proxy proxy = require(node, name).proxy();
         BackendDraft draft = BackendDraft.of(proxy, TunnelPath.fromThisHost(proxy, settings(node)))
-                .orElseThrow(() -> new Refusal(409, "not-now", BackendDraft.notDsrMessage(name)));
+                .orElseThrow(() -> new HttpError(409, "not-now", BackendDraft.notDsrMessage(name)));
         draft.missingSendersError().ifPresent(message -> {
-            throw new Refusal(409, "not-now", message);
+            throw new HttpError(409, "not-now", message);
         });
         return new BackendView(draft.unitName(), draft.unit(), draft.commands());
     }
@@ -91,38 +91,38 @@ final class ProxyRoutes {
         return views.of(node.operations().proxies().find(name).orElseThrow(() -> unknown(name)));
     }
 
-    static Refusal unknown(String name) {
-        return new Refusal(404, "unknown-proxy", "there is no proxy '" + name + "'");
+    static HttpError unknown(String name) {
+        return new HttpError(404, "unknown-proxy", "there is no proxy '" + name + "'");
     }
 
-    private Answer add(Request request) {
+    private RouteResponse add(Request request) {
         Proxy proxy = node.config().proxy(request.body(), settings(node));
         requireHeap(node, HeapNeed.of(proxy, settings(node)));
         node.operations().proxies().add(proxy);
-        return Answer.created(find(proxy.name()), Route.API + "proxies/" + proxy.name());
+        return RouteResponse.created(find(proxy.name()), Route.API + "proxies/" + proxy.name());
     }
 
-    private Answer remove(Request request) {
+    private RouteResponse remove(Request request) {
         String name = request.path("name");
         node.operations().proxies().remove(name);
-        return Answer.done("proxy '" + name + "' is removed; its established connections go on");
+        return RouteResponse.done("proxy '" + name + "' is removed; its established connections go on");
     }
 
-    private Answer setWeight(Request request) {
+    private RouteResponse setWeight(Request request) {
         String name = request.path("name");
         require(node, name);
         Optional<Source> source = request.query("source").map(node.config()::source);
         Optional<String> hostname = request.query("sni-hostname").map(node.config()::sniHostname);
         if (source.isPresent() && hostname.isPresent()) {
-            throw Refusal.invalid("?source", "write either source or sni-hostname");
+            throw HttpError.invalid("?source", "write either source or sni-hostname");
         }
         int weight = request.wholeQuery("weight", 0, OneTargetRoutes.MAX_WEIGHT)
-                .orElseThrow(() -> Refusal.invalid("?weight", "is missing"));
+                .orElseThrow(() -> HttpError.invalid("?weight", "is missing"));
         node.weights().set(name, source, hostname, request.path("target"), weight);
-        return Answer.ok(find(name));
+        return RouteResponse.ok(find(name));
     }
 
-    private Answer replaceTargets(Request request) {
+    private RouteResponse replaceTargets(Request request) {
         String name = request.path("name");
         Proxy owner = require(node, name).proxy();
         node.operations()
@@ -138,14 +138,14 @@ final class ProxyRoutes {
                                         .defaultGroup()
                                         .targets()
                                         .size()));
-        return Answer.ok(find(name));
+        return RouteResponse.ok(find(name));
     }
 
     /**
      * The targets in the body.
      *
      * @param replaced how many targets they replace
-     * @throws Refusal if they are invalid, or the heap has no room for them
+     * @throws HttpError if they are invalid, or the heap has no room for them
      */
     static Group group(ManagedNode node, Request request, Proxy owner, int replaced) {
         Group group = node.config().group(request.body(), settings(node), owner);
@@ -166,7 +166,7 @@ final class ProxyRoutes {
                 .desired()
                 .flatMap(desired -> HeapNeed.shortage(desired, more, Heap.LIMIT))
                 .ifPresent(why -> {
-                    throw new Refusal(409, "no-room", why);
+                    throw new HttpError(409, "no-room", why);
                 });
     }
 

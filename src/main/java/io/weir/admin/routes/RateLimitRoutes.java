@@ -1,7 +1,7 @@
 package io.weir.admin.routes;
 
+import io.weir.admin.HttpErrors;
 import io.weir.admin.ManagedNode;
-import io.weir.admin.Refusals;
 import io.weir.model.ControlPlane.Rate;
 import io.weir.model.ControlPlane.RateLimits;
 import java.util.List;
@@ -38,26 +38,26 @@ final class RateLimitRoutes {
         return List.of(
                 Route.get("rate-limits", "Limits of new connections")
                         .answers(Shape.of(RateLimitsView.class))
-                        .by(request -> Answer.ok(view())),
+                        .by(request -> RouteResponse.ok(view())),
                 Route.post("rate-limits/source", "Limits the new connections of each client, IPv6 by /64")
                         .takes(Shape.config("Rate"))
                         .answers(Shape.of(RateLimitsView.class))
                         .by(request -> {
                             node.operations().rateLimits().limitSources(rate(request));
-                            return Answer.ok(view());
+                            return RouteResponse.ok(view());
                         }),
                 Route.post("rate-limits/backend", "Limits the new connections to each target")
                         .takes(Shape.config("Rate"))
                         .answers(Shape.of(RateLimitsView.class))
                         .by(request -> {
                             node.operations().rateLimits().limitTargets(rate(request));
-                            return Answer.ok(view());
+                            return RouteResponse.ok(view());
                         }),
                 Route.delete("rate-limits", "Takes all limits of new connections away")
                         .answers(Shape.of(RateLimitsView.class))
                         .by(request -> {
                             node.operations().rateLimits().clear();
-                            return Answer.ok(view());
+                            return RouteResponse.ok(view());
                         }));
     }
 
@@ -72,7 +72,7 @@ final class RateLimitRoutes {
 
     private static Rate.Count count(Fields fields) {
         List<Rate.Count> known = List.of(Rate.Count.values());
-        List<String> words = known.stream().map(Refusals::kebab).toList();
+        List<String> words = known.stream().map(HttpErrors::kebab).toList();
         return known.get(words.indexOf(fields.oneOf("count", words)));
     }
 

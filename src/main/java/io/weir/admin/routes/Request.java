@@ -2,9 +2,9 @@ package io.weir.admin.routes;
 
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
-import io.weir.admin.Refusal;
+import io.weir.admin.HttpError;
 import io.weir.admin.routes.Route.Access;
-import io.weir.admin.views.Json;
+import io.weir.admin.views.ApiJson;
 import io.weir.model.Heap;
 import io.weir.model.HeapShare;
 import java.io.ByteArrayOutputStream;
@@ -35,10 +35,10 @@ public final class Request implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
     private final Context context;
-    private final Admission admission;
+    private final RequestMemoryLimits admission;
     private final List<HeapShare.Lease> leases = new ArrayList<>();
 
-    public Request(Context context, Admission admission) {
+    public Request(Context context, RequestMemoryLimits admission) {
         this.context = context;
         this.admission = admission;
     }
@@ -46,7 +46,7 @@ public final class Request implements AutoCloseable {
     /**
      * Waits until no other request reloads.
      *
-     * @throws Refusal if that takes too long
+     * @throws HttpError if that takes too long
      */
     void admitReload() {
         leases.add(admission.reload());
@@ -55,7 +55,7 @@ public final class Request implements AutoCloseable {
     /**
      * Waits until the heap has room for a row of each target.
      *
-     * @throws Refusal if that takes too long
+     * @throws HttpError if that takes too long
      */
     void admitRows() {
         leases.add(admission.rows(context.method() != HandlerType.GET && context.method() != HandlerType.HEAD));
@@ -93,7 +93,7 @@ public final class Request implements AutoCloseable {
     /**
      * The decoded query: the values of each parameter. Javalin leaves out what it cannot decode.
      *
-     * @throws Refusal if it is not percent-encoded
+     * @throws HttpError if it is not percent-encoded
      */
     public Map<String, List<String>> query() {
         Map<String, List<String>> query = new LinkedHashMap<>();
@@ -112,7 +112,7 @@ public final class Request implements AutoCloseable {
         try {
             return URLDecoder.decode(text, StandardCharsets.UTF_8);
         } catch (IllegalArgumentException malformed) {
-            throw new Refusal(400, "malformed-query", "the query is not percent-encoded: write a % itself as %25");
+            throw new HttpError(400, "malformed-query", "the query is not percent-encoded: write a % itself as %25");
         }
     }
 
@@ -124,17 +124,17 @@ public final class Request implements AutoCloseable {
     boolean flag(String name) {
         String value = query(name).orElse("false");
         if (!value.equals("true") && !value.equals("false")) {
-            throw Refusal.invalid("?" + name, "write true or false");
+            throw HttpError.invalid("?" + name, "write true or false");
         }
         return value.equals("true");
     }
 
-    /** @throws Refusal if it is not a whole number from min to max */
+    /** @throws HttpError if it is not a whole number from min to max */
     Optional<Integer> wholeQuery(String name, int min, int max) {
         return query(name).map(text -> {
             int number = text.matches("0|[1-9][0-9]{0,8}") ? Integer.parseInt(text) : min - 1;
             if (number < min || number > max) {
-                throw Refusal.invalid("?" + name, "write a whole number, " + min + " to " + max);
+                throw HttpError.invalid("?" + name, "write a whole number, " + min + " to " + max);
             }
             return number;
         });
@@ -151,7 +151,7 @@ public final class Request implements AutoCloseable {
     /**
      * The body as a plain tree.
      *
-     * @throws Refusal if the body is not JSON, or too large
+     * @throws HttpError if the body is not JSON, or too large
      */
     Object body() {
         return body(MAX_BODY);
@@ -160,10 +160,10 @@ public final class Request implements AutoCloseable {
     private Object body(int maxBytes) {
         String type = Optional.ofNullable(context.contentType()).orElse("");
         if (!type.split(";", 2)[0].strip().equalsIgnoreCase("application/json")) {
-            throw new Refusal(415, "unsupported-media-type", "send the body as Content-Type: application/json");
+            throw new HttpError(415, "unsupported-media-type", "send the body as Content-Type: application/json");
         }
         try (InputStream in = context.bodyInputStream()) {
-            return Json.plain(whole(in, maxBytes));
+            return ApiJson.plain(whole(in, maxBytes));
         } catch (IOException gone) {
             throw cutOff();
         }
@@ -172,7 +172,7 @@ public final class Request implements AutoCloseable {
     /**
      * For routes that read no body. An empty object says nothing and is allowed, because some clients always send one.
      *
-     * @throws Refusal if the request has a body that says something
+     * @throws HttpError if the request has a body that says something
      */
     public void refuseBody() {
         if (context.contentLength() <= 0 && context.header("Transfer-Encoding") == null) {
@@ -181,15 +181,15 @@ public final class Request implements AutoCloseable {
         try (InputStream in = context.bodyInputStream()) {
             String text = new String(whole(in, MAX_BODY), StandardCharsets.UTF_8).strip();
             if (!text.isEmpty() && !text.matches("\\{\\s*}|null")) {
-                throw Refusal.invalid("", "this path takes no body: leave it out, or say it in the query");
+                throw HttpError.invalid("", "this path takes no body: leave it out, or say it in the query");
             }
         } catch (IOException gone) {
             throw cutOff();
         }
     }
 
-    private static Refusal cutOff() {
-        return new Refusal(400, "body-cut-off", "the body did not come whole");
+    private static HttpError cutOff() {
+        return new HttpError(400, "body-cut-off", "the body did not come whole");
     }
 
     /**
@@ -208,10 +208,10 @@ public final class Request implements AutoCloseable {
             }
             body.write(part, 0, read);
             if (body.size() > maxBytes) {
-                throw new Refusal(413, "body-too-large", "a body has at most " + maxBytes + " bytes");
+                throw new HttpError(413, "body-too-large", "a body has at most " + maxBytes + " bytes");
             }
             if (System.nanoTime() - start > PATIENCE.toNanos()) {
-                throw new Refusal(408, "body-too-slow", "a body comes within " + PATIENCE.toSeconds() + " seconds");
+                throw new HttpError(408, "body-too-slow", "a body comes within " + PATIENCE.toSeconds() + " seconds");
             }
         }
         return body.toByteArray();

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.admin.routes;
 
+import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
-import io.weir.admin.Refusal;
 import io.weir.admin.routes.ConfigRoutes.ChangeView;
 import io.weir.cluster.revision.Agreement;
 import io.weir.cluster.revision.History;
@@ -97,14 +97,14 @@ record RevisionRoutes(ManagedNode node) {
         return node.configurations()
                 .revisions()
                 .orElseThrow(
-                        () -> new Refusal(
+                        () -> new HttpError(
                                 409,
                                 "no-revisions",
                                 "this node has no revisions: change its file and run 'weir reload', or write :revisions true under :settings and restart it"));
     }
 
-    static Answer answer(Revisions.Result result) {
-        return Answer.ok(new RevisionResultView(
+    static RouteResponse answer(Revisions.Result result) {
+        return RouteResponse.ok(new RevisionResultView(
                         true,
                         result.message(),
                         result.parent(),
@@ -118,7 +118,7 @@ record RevisionRoutes(ManagedNode node) {
         return MappedList.of(changes, ChangeView::of);
     }
 
-    private Answer history() {
+    private RouteResponse history() {
         Agreement.View view = of(node).view();
         History history = view.history();
         Map<String, String> states = new HashMap<>();
@@ -126,7 +126,7 @@ record RevisionRoutes(ManagedNode node) {
         history.lost().forEach(header -> states.put(header.id(), "lost"));
         view.refusal().ifPresent(refusal -> states.put(refusal.id(), "refused"));
         states.put(view.running(), "running");
-        return Answer.ok(new HistoryView(
+        return RouteResponse.ok(new HistoryView(
                 history.newestFirst().stream()
                         .map(header -> view(header, states.getOrDefault(header.id(), "aside")))
                         .toList(),
@@ -146,14 +146,14 @@ record RevisionRoutes(ManagedNode node) {
                 state);
     }
 
-    private Answer text(Request request) {
+    private RouteResponse text(Request request) {
         Revision revision =
                 of(node).read(Optional.of(request.path("revision")).filter(name -> !name.equals("current")));
         Revisions.Parts parts = of(node).partsOf(revision);
-        return Answer.ok(new RevisionTextView(revision.id(), parts.text(), parts.lists()));
+        return RouteResponse.ok(new RevisionTextView(revision.id(), parts.text(), parts.lists()));
     }
 
-    private Answer apply(Request request) {
+    private RouteResponse apply(Request request) {
         Fields fields = request.fields(Request.MAX_REVISION_BODY);
         Revisions.Draft draft = new Revisions.Draft(
                 fields.text("name", "write what errors and the history call it").orElse("the text"),
@@ -165,7 +165,7 @@ record RevisionRoutes(ManagedNode node) {
         return answer(of(node).apply(draft, request.flag(DRY_RUN)));
     }
 
-    private Answer differences(Request request) {
+    private RouteResponse differences(Request request) {
         request.admitRows();
         Map<String, List<ChangeView>> peers = new TreeMap<>();
         List<String> unknown = new ArrayList<>();
@@ -173,21 +173,21 @@ record RevisionRoutes(ManagedNode node) {
                 .toPeers()
                 .forEach((name, changes) ->
                         changes.ifPresentOrElse(known -> peers.put(name, views(known)), () -> unknown.add(name)));
-        return Answer.ok(new DifferencesView(
+        return RouteResponse.ok(new DifferencesView(
                 peers, unknown, views(node.configurations().toFile().orElse(List.of()))));
     }
 
     /** Without a key, every user of the host could read the keyring in this way. */
-    private Answer invite() {
+    private RouteResponse invite() {
         of(node); // refuses without revisions, where the key of the API must not yield those of the cluster
         AdminApi api = ProxyRoutes.settings(node).control().adminApi();
         if (api.apiKey().isEmpty() && api.apiKeyFile().isEmpty()) {
-            throw new Refusal(
+            throw new HttpError(
                     409,
                     "not-now",
                     "an invitation gives the cluster's key away: write an :api-key-file under :admin-api first");
         }
-        return Answer.ok(
+        return RouteResponse.ok(
                 new InvitationView("weir setup " + node.configurations().invite()));
     }
 }

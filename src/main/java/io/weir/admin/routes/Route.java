@@ -44,7 +44,7 @@ public record Route(
 
     @FunctionalInterface
     public interface Handler {
-        Answer answer(Request request);
+        RouteResponse answer(Request request);
     }
 
     /**
@@ -80,8 +80,8 @@ public record Route(
                 List.of(),
                 Optional.empty(),
                 200,
-                Shape.of(Answer.Done.class),
-                request -> Answer.done(""));
+                Shape.of(RouteResponse.Done.class),
+                request -> RouteResponse.done(""));
     }
 
     Route open() {

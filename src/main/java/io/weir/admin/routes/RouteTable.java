@@ -32,7 +32,7 @@ public record RouteTable(List<Route> routes) {
                         new OneTargetRoutes(node).routes(),
                         new ProxyRoutes(node).routes(),
                         new SourceRoutes(node).routes(),
-                        new SniRoutes(node).routes(),
+                        new SniRouteRoutes(node).routes(),
                         new InterfaceRoutes(node).routes(),
                         new TargetRoutes(node).routes(),
                         new ProbeRoutes(node).routes(),

@@ -1,7 +1,7 @@
 package io.weir.admin.routes;
 
+import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
-import io.weir.admin.Refusal;
 import io.weir.admin.views.Views;
 import io.weir.admin.views.Views.SourceRouteView;
 import io.weir.engine.Snapshot.ProxyStatus;
@@ -30,7 +30,7 @@ final class SourceRoutes {
                 Route.get("proxies/{name}/routes", "The source routes of a proxy")
                         .with("name", "of the proxy")
                         .answers(Shape.listOf(SourceRouteView.class))
-                        .by(request -> Answer.ok(routes(request.path("name")))),
+                        .by(request -> RouteResponse.ok(routes(request.path("name")))),
                 Route.post("proxies/{name}/routes", "Add a source route")
                         .with("name", "of the proxy")
                         .takes(Shape.config("SourceRoute"))
@@ -59,10 +59,10 @@ final class SourceRoutes {
                 .findFirst()
                 .map(views::of)
                 .orElseThrow(() ->
-                        new Refusal(404, "unknown-route", "proxy '" + proxy + "' has no route for " + source.text()));
+                        new HttpError(404, "unknown-route", "proxy '" + proxy + "' has no route for " + source.text()));
     }
 
-    private Answer add(Request request) {
+    private RouteResponse add(Request request) {
         String proxy = request.path("name");
         Proxy owner = ProxyRoutes.require(node, proxy).proxy();
         SourceRoute route = node.config().sourceRoute(request.body(), ProxyRoutes.settings(node), owner);
@@ -70,7 +70,7 @@ final class SourceRoutes {
         node.operations().routes(proxy).add(route);
         String path = Route.API + "proxies/" + proxy + "/routes/"
                 + encoded(route.source().text());
-        return Answer.created(find(proxy, route.source()), path);
+        return RouteResponse.created(find(proxy, route.source()), path);
     }
 
     /** Encoded as one segment of a path. */
@@ -78,20 +78,20 @@ final class SourceRoutes {
         return URLEncoder.encode(text, StandardCharsets.UTF_8);
     }
 
-    private Answer remove(Request request) {
+    private RouteResponse remove(Request request) {
         String proxy = request.path("name");
         ProxyRoutes.require(node, proxy);
         Source source = node.config().source(request.path("source"));
         node.operations().routes(proxy).remove(source);
-        return Answer.done("the route for " + source.text() + " is removed; established connections go on");
+        return RouteResponse.done("the route for " + source.text() + " is removed; established connections go on");
     }
 
-    private Answer replaceTargets(Request request) {
+    private RouteResponse replaceTargets(Request request) {
         String proxy = request.path("name");
         Source source = node.config().source(request.path("source"));
         int replaced = find(proxy, source).targets().size();
         Proxy owner = ProxyRoutes.require(node, proxy).proxy();
         node.operations().routes(proxy).replaceTargets(source, ProxyRoutes.group(node, request, owner, replaced));
-        return Answer.ok(find(proxy, source));
+        return RouteResponse.ok(find(proxy, source));
     }
 }

@@ -28,7 +28,7 @@ record StandbyRoutes(ManagedNode node) {
         return List.of(
                 Route.get("standby", "Whether the node is in standby")
                         .answers(Shape.of(StandbyView.class))
-                        .by(request -> Answer.ok(new StandbyView(standby.isOn()))),
+                        .by(request -> RouteResponse.ok(new StandbyView(standby.isOn()))),
                 Route.post(
                                 "standby",
                                 "Wait until other nodes hold the connections, hand the VIPs over, and stay out also after a reboot; 409 if none can take them")
@@ -36,16 +36,16 @@ record StandbyRoutes(ManagedNode node) {
                                 "force",
                                 "hand over even if no other node can carry the connections on",
                                 Shape.of(boolean.class))
-                        .by(request -> Answer.ok(standby.begin(request.flag("force"))
+                        .by(request -> RouteResponse.ok(standby.begin(request.flag("force"))
                                 .map(why ->
-                                        new Answer.Done(false, "this node is in standby, but " + why + untilReboot()))
-                                .orElse(new Answer.Done(
+                                        new RouteResponse.Done(false, "this node is in standby, but " + why + untilReboot()))
+                                .orElse(new RouteResponse.Done(
                                         true,
                                         "this node is in standby, and the VIPs have left it" + answersLeft()
                                                 + untilReboot())))),
                 Route.delete("standby", "Take part again").by(request -> {
                     standby.end();
-                    return Answer.done("this node takes part again as soon as it is ready");
+                    return RouteResponse.done("this node takes part again as soon as it is ready");
                 }));
     }
 }

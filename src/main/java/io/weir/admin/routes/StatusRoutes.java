@@ -1,7 +1,7 @@
 package io.weir.admin.routes;
 
+import io.weir.admin.HttpErrors;
 import io.weir.admin.ManagedNode;
-import io.weir.admin.Refusals;
 import io.weir.admin.routes.EventStreams.StreamsView;
 import io.weir.admin.routes.Route.Access;
 import io.weir.admin.views.Views;
@@ -34,19 +34,19 @@ final class StatusRoutes {
 
     private final ManagedNode node;
     private final EventStreams events;
-    private final SharedReading<List<Verdict>> verdicts;
-    private final SharedReading<List<HelloView>> hellos;
-    private final SharedReading<List<String>> obstacles;
-    private final SharedReading<List<SourceUse>> sources;
+    private final SharedRead<List<Verdict>> verdicts;
+    private final SharedRead<List<HelloView>> hellos;
+    private final SharedRead<List<String>> obstacles;
+    private final SharedRead<List<SourceUse>> sources;
     private final long started = System.nanoTime();
 
     StatusRoutes(ManagedNode node, EventStreams events) {
         this.node = node;
         this.events = events;
-        this.verdicts = new SharedReading<>(node.stats()::verdicts, OLDEST_VERDICTS, System::nanoTime);
-        this.hellos = new SharedReading<>(() -> hellos(node.stats()), OLDEST_VERDICTS, System::nanoTime);
-        this.obstacles = new SharedReading<>(node.obstacles(), OLDEST_OBSTACLES, System::nanoTime);
-        this.sources = new SharedReading<>(node.sources(), OLDEST_VERDICTS, System::nanoTime);
+        this.verdicts = new SharedRead<>(node.stats()::verdicts, OLDEST_VERDICTS, System::nanoTime);
+        this.hellos = new SharedRead<>(() -> hellos(node.stats()), OLDEST_VERDICTS, System::nanoTime);
+        this.obstacles = new SharedRead<>(node.obstacles(), OLDEST_OBSTACLES, System::nanoTime);
+        this.sources = new SharedRead<>(node.sources(), OLDEST_VERDICTS, System::nanoTime);
     }
 
     /**
@@ -165,7 +165,7 @@ final class StatusRoutes {
                 Route.get("/health", "Whether the process lives")
                         .open()
                         .answers(Shape.of(AliveView.class))
-                        .by(request -> Answer.ok(new AliveView("ok"))),
+                        .by(request -> RouteResponse.ok(new AliveView("ok"))),
                 Route.get(
                                 "/ready",
                                 "Whether the configuration is applied and the first health checks and peers' connections are known, and no outage stops traffic; 503 while not")
@@ -174,35 +174,35 @@ final class StatusRoutes {
                         .by(request -> ready()),
                 Route.get("status", "How the node is; its verdicts are read at most ten times a second")
                         .answers(Shape.of(StatusView.class))
-                        .by(request -> Answer.ok(status())),
+                        .by(request -> RouteResponse.ok(status())),
                 Route.get("access", "What the caller's key allows")
                         .answers(Shape.of(AccessView.class))
-                        .by(request -> Answer.ok(new AccessView(request.may(Access.WRITE)))));
+                        .by(request -> RouteResponse.ok(new AccessView(request.may(Access.WRITE)))));
     }
 
-    private Answer ready() {
+    private RouteResponse ready() {
         Snapshot snapshot = node.operations().status();
         if (snapshot.settings().isEmpty()) {
-            throw Refusals.unavailable("not-ready", "no configuration is applied yet");
+            throw HttpErrors.unavailable("not-ready", "no configuration is applied yet");
         }
         if (!snapshot.synchronised()) {
-            throw Refusals.unavailable(
+            throw HttpErrors.unavailable(
                     "not-ready",
                     "the configuration is not fully applied yet"
                             + snapshot.lastError().map(error -> ": " + error).orElse(""));
         }
         snapshot.unattached().ifPresent(why -> {
-            throw Refusals.unavailable("not-ready", why);
+            throw HttpErrors.unavailable("not-ready", why);
         });
         node.cluster().behind().or(node.firstChecks()).ifPresent(why -> {
-            throw Refusals.unavailable("not-ready", why);
+            throw HttpErrors.unavailable("not-ready", why);
         });
         for (Ongoing ongoing : node.outages().get()) {
             if (ongoing.outage().unready()) {
-                throw Refusals.unavailable("not-ready", ongoing.outage().text());
+                throw HttpErrors.unavailable("not-ready", ongoing.outage().text());
             }
         }
-        return Answer.ok(new ReadyView(true, ""));
+        return RouteResponse.ok(new ReadyView(true, ""));
     }
 
     private StatusView status() {

@@ -1,7 +1,7 @@
 package io.weir.admin.routes;
 
+import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
-import io.weir.admin.Refusal;
 import io.weir.admin.views.TargetViews;
 import io.weir.admin.views.TargetViews.CircuitView;
 import io.weir.admin.views.TargetViews.DrainView;
@@ -62,11 +62,11 @@ final class TargetRoutes {
         routes.add(Route.get("health", "Health and weights of the targets of all proxies")
                 .answers(Shape.listOf(HealthView.class))
                 .byListing(
-                        request -> Answer.ok(health(node.operations().proxies().list()))));
+                        request -> RouteResponse.ok(health(node.operations().proxies().list()))));
         routes.add(Route.get("health/{proxy}", "Health and weights of a proxy's targets")
                 .with("proxy", "name of the proxy")
                 .answers(Shape.of(HealthView.class))
-                .byListing(request -> Answer.ok(health(ProxyRoutes.require(node, request.path("proxy"))))));
+                .byListing(request -> RouteResponse.ok(health(ProxyRoutes.require(node, request.path("proxy"))))));
         routes.add(Route.put("health/{proxy}/{target}", "Declare a target healthy or down, whatever its checks say")
                 .with("proxy", "name of the proxy")
                 .with("target", TARGET)
@@ -75,7 +75,7 @@ final class TargetRoutes {
                 .by(this::force));
         routes.add(Route.get("drains", "All drains, also those that are over until their target serves again")
                 .answers(Shape.listOf(DrainView.class))
-                .byListing(request -> Answer.ok(views(node.operations().drains().list()))));
+                .byListing(request -> RouteResponse.ok(views(node.operations().drains().list()))));
         routes.add(Route.post("drains", "Drain a target: no new connections, the existing ones go on")
                 .takes(Shape.config("DrainRequest"))
                 .creates(Shape.listOf(DrainView.class))
@@ -84,14 +84,14 @@ final class TargetRoutes {
                 .with("target", TARGETS)
                 .answers(Shape.listOf(DrainView.class))
                 .by(request ->
-                        Answer.ok(drains(request.path("target"), targets(request.path("target"), Optional.empty())))));
+                        RouteResponse.ok(drains(request.path("target"), targets(request.path("target"), Optional.empty())))));
         routes.add(Route.delete("drains/{target}", "Give a drained target its weight back")
                 .with("target", TARGETS)
                 .query("proxy", PROXY, Shape.of(String.class))
                 .by(this::undrain));
         routes.add(Route.get("circuits", "The circuits of all targets")
                 .answers(Shape.listOf(CircuitView.class))
-                .byListing(request -> Answer.ok(node.operations().circuits().list().stream()
+                .byListing(request -> RouteResponse.ok(node.operations().circuits().list().stream()
                         .map(TargetViews::of)
                         .toList())));
         for (CircuitAction action : CircuitAction.values()) {
@@ -122,16 +122,16 @@ final class TargetRoutes {
         return MappedList.of(proxies, proxy -> TargetViews.health(proxy, known, node));
     }
 
-    /** @throws Refusal if the text is not a target */
+    /** @throws HttpError if the text is not a target */
     static Endpoint target(String text) {
         try {
             return Endpoint.parseTarget(text);
         } catch (IllegalArgumentException none) {
-            throw Refusal.invalid("target", String.valueOf(none.getMessage()));
+            throw HttpError.invalid("target", String.valueOf(none.getMessage()));
         }
     }
 
-    private Answer force(Request request) {
+    private RouteResponse force(Request request) {
         String proxy = request.path("proxy");
         ProxyRoutes.require(node, proxy);
         Endpoint target = target(request.path("target"));
@@ -144,7 +144,7 @@ final class TargetRoutes {
         } else {
             node.operations().health().force(proxy, target, status.equals("healthy"));
         }
-        return Answer.ok(health(ProxyRoutes.require(node, proxy)));
+        return RouteResponse.ok(health(ProxyRoutes.require(node, proxy)));
     }
 
     private List<DrainView> views(List<DrainReport> drains) {
@@ -158,12 +158,12 @@ final class TargetRoutes {
                 .flatMap(endpoint -> node.operations().drains().find(endpoint).stream())
                 .toList());
         if (drains.isEmpty()) {
-            throw new Refusal(404, "unknown-drain", target + " is not drained");
+            throw new HttpError(404, "unknown-drain", target + " is not drained");
         }
         return drains;
     }
 
-    private Answer drain(Request request) {
+    private RouteResponse drain(Request request) {
         Fields fields = request.fields();
         String text = fields.requiredText("target", "write " + TARGETS);
         Optional<String> proxy = fields.text("proxy", "write the name of a proxy");
@@ -173,14 +173,14 @@ final class TargetRoutes {
         List<Endpoint> targets = targets(text, proxy);
         // The end of a drain is an event.
         forAny(targets, target -> node.operations().drains().start(proxy, target, timeout));
-        return Answer.created(
+        return RouteResponse.created(
                 drains(text, targets), Route.API + "drains/" + SourceRoutes.encoded(called(text, targets)));
     }
 
-    private Answer undrain(Request request) {
+    private RouteResponse undrain(Request request) {
         List<Endpoint> targets = targets(request.path("target"), request.query("proxy"));
         forAny(targets, target -> node.operations().drains().undrain(request.query("proxy"), target));
-        return Answer.done(called(request.path("target"), targets) + " gets new connections again");
+        return RouteResponse.done(called(request.path("target"), targets) + " gets new connections again");
     }
 
     private static String called(String text, List<Endpoint> targets) {
@@ -221,7 +221,7 @@ final class TargetRoutes {
         }
     }
 
-    private Answer circuit(Request request, CircuitAction action) {
+    private RouteResponse circuit(Request request, CircuitAction action) {
         Endpoint target = target(request.path("target"));
         Optional<String> proxy = request.query("proxy");
         Circuits circuits = node.operations().circuits();
@@ -239,6 +239,6 @@ final class TargetRoutes {
                 yield "closed, and nothing is counted";
             }
         };
-        return Answer.done("the circuit of " + target + " is " + state);
+        return RouteResponse.done("the circuit of " + target + " is " + state);
     }
 }

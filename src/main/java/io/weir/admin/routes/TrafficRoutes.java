@@ -81,7 +81,7 @@ final class TrafficRoutes {
     List<Route> routes() {
         return List.of(Route.get("traffic", "Connections, packets and bytes of targets, as the data path counts them")
                 .answers(Shape.of(TrafficView.class))
-                .byListing(request -> Answer.ok(traffic())));
+                .byListing(request -> RouteResponse.ok(traffic())));
     }
 
     private TrafficView traffic() {

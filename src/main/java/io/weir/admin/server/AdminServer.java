@@ -6,20 +6,20 @@ import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import io.javalin.http.HttpResponseException;
 import io.javalin.util.JavalinException;
+import io.weir.admin.HttpError;
+import io.weir.admin.HttpErrors;
 import io.weir.admin.ManagedNode;
-import io.weir.admin.Refusal;
-import io.weir.admin.Refusals;
 import io.weir.admin.openapi.OpenApi;
-import io.weir.admin.routes.Admission;
-import io.weir.admin.routes.Answer;
 import io.weir.admin.routes.EventStreams;
 import io.weir.admin.routes.Request;
+import io.weir.admin.routes.RequestMemoryLimits;
 import io.weir.admin.routes.Route;
 import io.weir.admin.routes.Route.Access;
 import io.weir.admin.routes.Route.Method;
+import io.weir.admin.routes.RouteResponse;
 import io.weir.admin.routes.RouteTable;
 import io.weir.admin.routes.Shape;
-import io.weir.admin.views.Json;
+import io.weir.admin.views.ApiJson;
 import io.weir.model.AdminApi;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,17 +36,17 @@ public final class AdminServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AdminServer.class);
 
     private final EventStreams events;
-    private final Callers callers;
-    private final Listener listener;
+    private final Authenticator callers;
+    private final AdminListener listener;
     private final Javalin server;
 
     private AdminServer(AdminApi settings, ManagedNode node) {
         this.events = new EventStreams(node);
         RouteTable table = tableOf(node, events);
-        this.callers = new Callers(Callers.Terms.of(settings), node.isOwn(), node.refused());
-        this.listener = new Listener(settings);
+        this.callers = new Authenticator(Authenticator.Terms.of(settings), node.isOwn(), node.refused());
+        this.listener = new AdminListener(settings);
         Dashboard dashboard = new Dashboard();
-        Gate gate = new Gate(table, dashboard, callers, node.refused());
+        RequestFilter gate = new RequestFilter(table, dashboard, callers, node.refused());
         this.server = Javalin.create(config -> {
             listener.configure(config);
             addRoutes(
@@ -54,7 +54,7 @@ public final class AdminServer implements AutoCloseable {
                     table,
                     gate,
                     new KnownNames(node.operations()::status),
-                    new Admission(node.operations()::status));
+                    new RequestMemoryLimits(node.operations()::status));
             dashboard.addRoutes(config);
         });
     }
@@ -75,7 +75,7 @@ public final class AdminServer implements AutoCloseable {
     /** Initializes the classes of the server's libraries, which is most of the time of {@link #start}. */
     public static void loadClasses() {
         Javalin.create();
-        Json.bytes(Map.of());
+        ApiJson.bytes(Map.of());
     }
 
     /**
@@ -92,8 +92,8 @@ public final class AdminServer implements AutoCloseable {
     public static List<String> refusedFiles(AdminApi settings) {
         List<String> found = new ArrayList<>();
         for (Runnable requirement : List.<Runnable>of(
-                () -> settings.apiKeyFile().ifPresent(Keys::read),
-                () -> settings.readOnlyKeyFile().ifPresent(Keys::read),
+                () -> settings.apiKeyFile().ifPresent(ApiKeys::read),
+                () -> settings.readOnlyKeyFile().ifPresent(ApiKeys::read),
                 () -> requireKeys(settings),
                 () -> requireCertificate(settings))) {
             try {
@@ -107,7 +107,7 @@ public final class AdminServer implements AutoCloseable {
 
     /** The same for the key files only. */
     public static void requireKeys(AdminApi settings) {
-        Keys.of(settings);
+        ApiKeys.of(settings);
     }
 
     /** The same for the TLS files only. */
@@ -121,16 +121,16 @@ public final class AdminServer implements AutoCloseable {
         Route self = Route.get("openapi.json", "This document").answers(new Shape.Anything());
         List<Route> all =
                 Stream.concat(table.routes().stream(), Stream.of(self)).toList();
-        Route document = self.by(_ -> Answer.ok(OpenApi.of(all, node.config().schemas(), node.version())));
+        Route document = self.by(_ -> RouteResponse.ok(OpenApi.of(all, node.config().schemas(), node.version())));
         return new RouteTable(
                 Stream.concat(table.routes().stream(), Stream.of(document)).toList());
     }
 
     private static void addRoutes(
-            JavalinConfig config, RouteTable table, Gate gate, KnownNames names, Admission admission) {
+            JavalinConfig config, RouteTable table, RequestFilter gate, KnownNames names, RequestMemoryLimits admission) {
         config.routes.before(gate::pass);
-        config.routes.exception(Exception.class, (failed, context) -> refuse(context, names.hint(Refusals.of(failed))));
-        config.routes.exception(HttpResponseException.class, (failed, context) -> refuse(context, Refusals.of(failed)));
+        config.routes.exception(Exception.class, (failed, context) -> refuse(context, names.hint(HttpErrors.of(failed))));
+        config.routes.exception(HttpResponseException.class, (failed, context) -> refuse(context, HttpErrors.of(failed)));
         for (Route route : table.routes()) {
             config.routes.addHttpHandler(
                     HandlerType.findOrCreate(route.method().name()),
@@ -143,8 +143,8 @@ public final class AdminServer implements AutoCloseable {
         }
     }
 
-    private static void answer(Context context, Route route, Admission admission) {
-        if (!Gate.hasAdmitted(context, route)) {
+    private static void answer(Context context, Route route, RequestMemoryLimits admission) {
+        if (!RequestFilter.hasAdmitted(context, route)) {
             throw new IllegalStateException(route.method() + " " + route.pattern() + " was reached past the gate");
         }
         try (Request request = new Request(context, admission)) {
@@ -157,7 +157,7 @@ public final class AdminServer implements AutoCloseable {
         if (route.request().isEmpty()) {
             request.refuseBody();
         }
-        Answer answer = route.handler().answer(request);
+        RouteResponse answer = route.handler().answer(request);
         if (route.access() == Access.WRITE) {
             LOG.info(
                     "admin API: {} {} by {}{}",
@@ -167,16 +167,16 @@ public final class AdminServer implements AutoCloseable {
                     answer.subject().map(what -> ": " + what).orElse(""));
         }
         answer.headers().forEach(context::header);
-        if (!(answer.body() instanceof Answer.Stream stream)) {
-            AnswerBody.send(context.status(answer.status()), answer.body());
+        if (!(answer.body() instanceof RouteResponse.Stream stream)) {
+            ResponseBody.send(context.status(answer.status()), answer.body());
         } else if (context.method() != HandlerType.HEAD) {
             stream.write(context.res());
         }
     }
 
-    private static void refuse(Context context, Refusal refusal) {
+    private static void refuse(Context context, HttpError refusal) {
         refusal.headers().forEach(context::header);
-        AnswerBody.send(context.status(refusal.status()), refusal.view());
+        ResponseBody.send(context.status(refusal.status()), refusal.view());
     }
 
     /** The URL it listens on. */
@@ -192,7 +192,7 @@ public final class AdminServer implements AutoCloseable {
      * @throws IllegalStateException if a file is invalid
      */
     public Runnable prepare(AdminApi other) {
-        Callers.Terms terms = Callers.Terms.of(other);
+        Authenticator.Terms terms = Authenticator.Terms.of(other);
         Optional<SSLContext> certificate = other.tls().map(TlsFiles::context);
         return () -> {
             if (callers.use(terms)) {

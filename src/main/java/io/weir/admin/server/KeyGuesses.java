@@ -1,6 +1,6 @@
 package io.weir.admin.server;
 
-import io.weir.admin.server.Keys.Grant;
+import io.weir.admin.server.ApiKeys.Grant;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import java.nio.ByteBuffer;
@@ -78,9 +78,9 @@ final class KeyGuesses {
      * @param now nanoseconds
      * @return the rights that it gives; empty if the caller must wait
      */
-    synchronized Optional<Grant> grant(IpAddress caller, String key, Keys keys, long now) {
+    synchronized Optional<Grant> grant(IpAddress caller, String key, ApiKeys keys, long now) {
         IpAddress network = network(caller);
-        ByteBuffer digest = ByteBuffer.wrap(Keys.digest(key));
+        ByteBuffer digest = ByteBuffer.wrap(ApiKeys.digest(key));
         Guesser known = guessers.get(network);
         if (known != null && !known.mayTry(digest, now)) {
             return Optional.empty();
@@ -96,7 +96,7 @@ final class KeyGuesses {
      * Looks at a key of a caller who must not be refused: its users share the address with the operator, and with callers behind an
      * HTTP proxy on this host. They wait for their turn instead, so that all of them together try a hundred keys a second.
      */
-    Grant grantInTurn(String key, Keys keys) {
+    Grant grantInTurn(String key, ApiKeys keys) {
         turn.lock();
         try {
             pause.run();

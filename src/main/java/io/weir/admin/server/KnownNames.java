@@ -1,6 +1,6 @@
 package io.weir.admin.server;
 
-import io.weir.admin.Refusal;
+import io.weir.admin.HttpError;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.Spelling;
@@ -16,7 +16,7 @@ record KnownNames(Supplier<Snapshot> status) {
     private static final Pattern PROXY = Pattern.compile("^there is no proxy '(.*)'$", Pattern.DOTALL);
     private static final Pattern TARGET = Pattern.compile("^(?:no proxy|proxy '(.*)') has .* (\\S+:(?:\\d+|any))$");
 
-    Refusal hint(Refusal refusal) {
+    HttpError hint(HttpError refusal) {
         String message = String.valueOf(refusal.getMessage());
         return switch (refusal.code()) {
             case "unknown-proxy" -> hint(refusal, PROXY.matcher(message), 1, proxies());
@@ -44,7 +44,7 @@ record KnownNames(Supplier<Snapshot> status) {
                 .toList();
     }
 
-    private static Refusal hint(Refusal refusal, Matcher message, int word, List<String> known) {
+    private static HttpError hint(HttpError refusal, Matcher message, int word, List<String> known) {
         return message.matches() && !known.isEmpty()
                 ? refusal.with("; the nearest known one is " + Spelling.nearest(message.group(word), known))
                 : refusal;

@@ -1,7 +1,7 @@
 package io.weir.admin.server;
 
-import io.weir.admin.Refusal;
-import io.weir.admin.Refusal.Detail;
+import io.weir.admin.HttpError;
+import io.weir.admin.HttpError.Detail;
 import io.weir.admin.routes.Route;
 import io.weir.admin.routes.Route.Parameter;
 import io.weir.model.Spelling;
@@ -21,7 +21,7 @@ final class KnownParameters {
      * Checks the query of a request.
      *
      * @param query the values of each parameter
-     * @throws Refusal for parameters that the route does not take, and for those that are empty or repeated
+     * @throws HttpError for parameters that the route does not take, and for those that are empty or repeated
      */
     static void require(Route route, Map<String, List<String>> query) {
         List<String> known = route.parameters().stream()
@@ -39,7 +39,7 @@ final class KnownParameters {
             }
         });
         if (!wrong.isEmpty()) {
-            throw Refusal.invalid(wrong);
+            throw HttpError.invalid(wrong);
         }
     }
 

@@ -1,6 +1,6 @@
 package io.weir.admin.views;
 
-import io.weir.admin.Refusals;
+import io.weir.admin.HttpErrors;
 import io.weir.engine.Notice;
 import io.weir.engine.RouteChange;
 import io.weir.model.Endpoint;
@@ -72,19 +72,19 @@ public record EventView(
     public static EventView of(Notice notice, Function<NodeId, String> names) {
         return switch (notice) {
             case Notice.HealthNotice(var target, var status, var error) ->
-                of("health", "target-" + Refusals.kebab(status), target, Refusals.kebab(status), error);
+                of("health", "target-" + HttpErrors.kebab(status), target, HttpErrors.kebab(status), error);
             case Notice.ForcedNotice(var target, var healthy) -> {
                 String state = healthy.map(is -> is ? "healthy" : "unhealthy").orElse("auto");
                 yield of("health", "target-forced", target, state, "by the operator");
             }
             case Notice.CircuitNotice(var target, var from, var to) ->
-                of("circuit", "circuit-" + Refusals.kebab(to.state()), target, Refusals.kebab(to.state()), to.why());
+                of("circuit", "circuit-" + HttpErrors.kebab(to.state()), target, HttpErrors.kebab(to.state()), to.why());
             case Notice.DrainNotice(var target, var status) ->
                 of(
                         "drain",
-                        "drain-" + Refusals.kebab(status.state()),
+                        "drain-" + HttpErrors.kebab(status.state()),
                         target,
-                        Refusals.kebab(status.state()),
+                        HttpErrors.kebab(status.state()),
                         status.current() + " of " + Plural.of(status.initial(), "connection") + " left");
             case Notice.WeightsNotice(String proxy) ->
                 new EventView("weights", "weights-updated", now(), Optional.of(proxy), Optional.empty(), "updated", "");
@@ -100,7 +100,7 @@ public record EventView(
             case Notice.MemberNotice(var node, var change, var detail) ->
                 new EventView(
                         "cluster",
-                        "node-" + Refusals.kebab(change),
+                        "node-" + HttpErrors.kebab(change),
                         now(),
                         Optional.empty(),
                         Optional.empty(),
@@ -114,11 +114,11 @@ public record EventView(
     public static EventView of(Sourced<FlowEvent> sourced) {
         FlowEvent event = sourced.event();
         FlowEvent.Connection connection = event.connection();
-        String peers = Refusals.kebab(connection.protocol()) + " " + connection.client() + " to " + connection.vip()
+        String peers = HttpErrors.kebab(connection.protocol()) + " " + connection.client() + " to " + connection.vip()
                 + sourced.source().map(source -> " as " + source.peer()).orElse("");
         String state = event instanceof FlowEvent.Opened ? "opened" : "closed";
         String detail = event instanceof FlowEvent.Closed closed
-                ? peers + ", " + Refusals.kebab(closed.ending()) + " after "
+                ? peers + ", " + HttpErrors.kebab(closed.ending()) + " after "
                         + closed.duration().toMillis() + " ms, "
                         + Plural.of(closed.totals().bytesToTarget(), "byte") + " to target, "
                         + closed.totals().bytesToClient() + " to client"
@@ -134,10 +134,10 @@ public record EventView(
     }
 
     public static EventView of(RouteChange change) {
-        String state = Refusals.kebab(change.action());
+        String state = HttpErrors.kebab(change.action());
         return new EventView(
                 ROUTES,
-                Refusals.kebab(change.kind()) + "-route-" + state,
+                HttpErrors.kebab(change.kind()) + "-route-" + state,
                 now(),
                 Optional.of(change.proxy()),
                 Optional.empty(),

@@ -37,7 +37,7 @@ public final class Views {
      */
     public record SourceRouteView(
             String source,
-            @ConfigShape("SourceRoute") Json.Tree config,
+            @ConfigShape("SourceRoute") ApiJson.Tree config,
             List<String> prefixes,
             List<TargetView> targets) {}
 
@@ -46,7 +46,7 @@ public final class Views {
      * @param config in the form that POST takes
      */
     public record SniRouteView(
-            String sniHostname, @ConfigShape("SniRoute") Json.Tree config, List<TargetView> targets) {}
+            String sniHostname, @ConfigShape("SniRoute") ApiJson.Tree config, List<TargetView> targets) {}
 
     /**
      * @param config in the form that POST takes
@@ -54,7 +54,7 @@ public final class Views {
      */
     public record ProxyView(
             String name,
-            @ConfigShape("Proxy") Json.Tree config,
+            @ConfigShape("Proxy") ApiJson.Tree config,
             List<TargetView> targets,
             List<SourceRouteView> sourceRoutes,
             List<SniRouteView> sniRoutes) {}
@@ -68,7 +68,7 @@ public final class Views {
     public ProxyView of(ProxyStatus status) {
         return new ProxyView(
                 status.proxy().name(),
-                new Json.Tree(codec.tree(status.proxy())),
+                new ApiJson.Tree(codec.tree(status.proxy())),
                 targets(status.targets()),
                 MappedList.of(status.routes(), this::of),
                 MappedList.of(status.sniRoutes(), this::of));
@@ -76,13 +76,13 @@ public final class Views {
 
     public SniRouteView of(SniRouteStatus status) {
         return new SniRouteView(
-                status.route().hostname(), new Json.Tree(codec.tree(status.route())), targets(status.targets()));
+                status.route().hostname(), new ApiJson.Tree(codec.tree(status.route())), targets(status.targets()));
     }
 
     public SourceRouteView of(RouteStatus status) {
         return new SourceRouteView(
                 status.route().source().text(),
-                new Json.Tree(codec.tree(status.route())),
+                new ApiJson.Tree(codec.tree(status.route())),
                 status.prefixes().stream().map(Object::toString).toList(),
                 targets(status.targets()));
     }

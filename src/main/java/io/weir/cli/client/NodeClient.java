@@ -2,9 +2,9 @@ package io.weir.cli.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import io.weir.cli.CliJson;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
-import io.weir.cli.Json;
 import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -46,17 +46,17 @@ public final class NodeClient {
     private static final int PREFIX_BYTES = 256;
 
     private final NodeAddress address;
-    private final Watchdog watchdog;
+    private final FrozenNodeDetector watchdog;
     private final Optional<SSLSocketFactory> tls;
 
     private record Response(int status, byte[] body) {}
 
     /** @throws CommandFailure if there is no admin API to call */
     public NodeClient(NodeAddress address) {
-        this(address, Watchdog.DEFAULT);
+        this(address, FrozenNodeDetector.DEFAULT);
     }
 
-    NodeClient(NodeAddress address, Watchdog watchdog) {
+    NodeClient(NodeAddress address, FrozenNodeDetector watchdog) {
         this.watchdog = watchdog;
         address.without().ifPresent(why -> {
             throw new CommandFailure(ExitCode.UNREACHABLE, why);
@@ -97,7 +97,7 @@ public final class NodeClient {
 
         /** A top-level string field. If it lies in the first bytes of the answer, this does not wait for the rest. */
         public Optional<String> peek(String field) {
-            return Json.peek(prefix.join(), field).or(() -> Json.peek(response().body(), field));
+            return CliJson.peek(prefix.join(), field).or(() -> CliJson.peek(response().body(), field));
         }
 
         private Response response() {
@@ -174,7 +174,7 @@ public final class NodeClient {
                 for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                     if (line.startsWith("data:")
                             && !reader.test(
-                                    Json.read(line.substring("data:".length()).getBytes(StandardCharsets.UTF_8)))) {
+                                    CliJson.read(line.substring("data:".length()).getBytes(StandardCharsets.UTF_8)))) {
                         return true;
                     }
                 }
@@ -255,7 +255,7 @@ public final class NodeClient {
 
     private Response exchange(String method, String path, Optional<Map<String, ?>> body, Consumer<byte[]> prefix) {
         try {
-            byte[] content = body.map(Json::write).orElse("").getBytes(StandardCharsets.UTF_8);
+            byte[] content = body.map(CliJson::write).orElse("").getBytes(StandardCharsets.UTF_8);
             HttpURLConnection http = connected(request(method, path, content.length));
             if (http.getDoOutput()) {
                 try (OutputStream out = http.getOutputStream()) {
@@ -318,7 +318,7 @@ public final class NodeClient {
             return MissingNode.getInstance(); // HttpURLConnection discards the body of a 401 in streaming mode
         }
         try {
-            JsonNode answer = Json.read(response.body());
+            JsonNode answer = CliJson.read(response.body());
             if (answer.isContainerNode()) {
                 return answer;
             }

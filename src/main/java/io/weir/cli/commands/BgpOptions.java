@@ -4,7 +4,7 @@ package io.weir.cli.commands;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
 import io.weir.cli.setup.SetupQuestions;
-import io.weir.config.setup.Wish;
+import io.weir.config.setup.SetupRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -36,14 +36,14 @@ final class BgpOptions {
     private @Nullable Long routerAs;
 
     /** @param morePeers all values of --peer but the first */
-    Optional<Wish.Peering> peering(List<String> morePeers) {
+    Optional<SetupRequest.Peering> peering(List<String> morePeers) {
         if (routers.isEmpty() && (as != null || routerAs != null || !morePeers.isEmpty())) {
             throw new CommandFailure(
                     ExitCode.USAGE, "--as, --router-as and a second --peer are for BGP: name a router with --bgp");
         }
         return routers.isEmpty()
                 ? Optional.empty()
-                : Optional.of(new Wish.Peering(
+                : Optional.of(new SetupRequest.Peering(
                         SetupQuestions.addresses("--bgp", routers),
                         number("--as", as).orElse(USUAL_AS),
                         number("--router-as", routerAs),

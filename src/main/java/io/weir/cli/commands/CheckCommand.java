@@ -1,10 +1,10 @@
 package io.weir.cli.commands;
 
+import io.weir.cli.CliJson;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.Configuration;
 import io.weir.cli.ExitCode;
-import io.weir.cli.Json;
 import io.weir.cli.client.FileArgument;
 import io.weir.cli.client.NodeOrPins;
 import io.weir.cli.render.ChangesPage;
@@ -101,7 +101,7 @@ final class CheckCommand extends PrintingCommand {
     private List<Change> changes(Desired desired) {
         return source.read(
                 services,
-                node -> services.difference(Json.map(node.get("config")), desired),
+                node -> services.difference(CliJson.map(node.get("config")), desired),
                 pinPath -> services.difference(pinPath, desired),
                 this::note);
     }

@@ -49,7 +49,7 @@ public final class Cli {
         }
         Map<String, Supplier<Object>> commands = commands();
         String[] arranged =
-                VerbFirst.arrange(arguments, commands.keySet(), () -> new CommandLine(new WeirCommand(services)));
+                CommandFirst.arrange(arguments, commands.keySet(), () -> new CommandLine(new WeirCommand(services)));
         if (arranged.length > 0 && commands.containsKey(arranged[0])) {
             commands.keySet().retainAll(Set.of(arranged[0])); // each one takes time to build
             if (arranged[0].equals("run")) {
@@ -143,7 +143,7 @@ public final class Cli {
     /** picocli overlooks an unknown verb when help or the version is asked for. */
     private static int execute(ParseResult parsed) {
         List<String> unknown = parsed.unmatched().stream()
-                .filter(word -> !VerbFirst.isBuiltIn(word))
+                .filter(word -> !CommandFirst.isBuiltIn(word))
                 .toList();
         if (!unknown.isEmpty()) {
             throw new UnmatchedArgumentException(parsed.commandSpec().commandLine(), unknown);

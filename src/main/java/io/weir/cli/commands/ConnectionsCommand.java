@@ -98,7 +98,7 @@ final class ConnectionsCommand extends PrintingCommand {
     }
 
     private int end() {
-        EndOfConnections end = new EndOfConnections(services, wanted.query(), all, yes);
+        ConnectionDeletion end = new ConnectionDeletion(services, wanted.query(), all, yes);
         return source.read(
                 services,
                 node -> end.run(node, out(), isJson()),

@@ -55,7 +55,7 @@ final class HealthCommand extends NodeCommand {
     private boolean check;
 
     @Mixin
-    private final TrialOptions trial = new TrialOptions();
+    private final CheckOverrideOptions trial = new CheckOverrideOptions();
 
     HealthCommand(CommandServices services) {
         super(services);

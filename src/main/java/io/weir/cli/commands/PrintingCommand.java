@@ -1,7 +1,7 @@
 package io.weir.cli.commands;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.weir.cli.Json;
+import io.weir.cli.CliJson;
 import java.io.PrintWriter;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;
@@ -37,7 +37,7 @@ abstract class PrintingCommand implements Callable<Integer> {
     /** Prints the JSON, or runs the code that prints the text. */
     final void show(JsonNode view, Runnable page) {
         if (json) {
-            out().println(Json.write(view));
+            out().println(CliJson.write(view));
         } else {
             page.run();
         }

@@ -1,9 +1,9 @@
 package io.weir.cli.commands;
 
+import io.weir.cli.CliJson;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
-import io.weir.cli.Json;
 import io.weir.cli.client.NodeAddress;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.client.NodeOrPins;
@@ -109,7 +109,7 @@ final class ReloadCommand extends PrintingCommand {
         }
         Desired read = services.load(file).desired();
         boolean isOther = !read.settings().revisions()
-                && services.difference(Json.map(client.get("config")), read).stream()
+                && services.difference(CliJson.map(client.get("config")), read).stream()
                         .anyMatch(change -> !change.path().equals("settings.stats-enabled")); // weir run --stats
         if (isOther) {
             note("this node does not run " + file + ": it has read the file again that it was started with");

@@ -53,7 +53,7 @@ final class RunCommand implements Callable<Integer> {
         Privileges.require("run");
         Logger log = LoggerFactory.getLogger(RunCommand.class);
         CompletableFuture<RunningNode> started = new CompletableFuture<>();
-        Signals.onHangup(() -> started.thenAccept(RunningNode::onHangup));
+        SignalHandlers.onHangup(() -> started.thenAccept(RunningNode::onHangup));
         AtomicBoolean stopping = new AtomicBoolean();
         CountDownLatch stopped = new CountDownLatch(1);
         Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> {

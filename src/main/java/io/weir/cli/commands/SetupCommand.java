@@ -9,7 +9,7 @@ import io.weir.cli.setup.SetupUndo;
 import io.weir.cli.setup.Switchover;
 import io.weir.config.importer.Import;
 import io.weir.config.setup.Setup;
-import io.weir.config.setup.Wish.Part;
+import io.weir.config.setup.SetupRequest.Part;
 import io.weir.model.IpAddress;
 import io.weir.model.Mode;
 import java.io.PrintWriter;
@@ -202,7 +202,7 @@ final class SetupCommand implements Callable<Integer> {
         if (!files.isChanged()) {
             out.println("the files are as they should be");
         } else if (yes
-                || Consent.isGiven(
+                || Confirmation.isGiven(
                         services,
                         out,
                         "Write this?",
@@ -227,7 +227,7 @@ final class SetupCommand implements Callable<Integer> {
             return ExitCode.DONE;
         }
         if (!yes
-                && !Consent.isGiven(
+                && !Confirmation.isGiven(
                         services,
                         out,
                         "Do this?",

@@ -1,9 +1,9 @@
 package io.weir.cli.commands;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.weir.cli.CliJson;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
-import io.weir.cli.Json;
 import io.weir.cli.StatusView;
 import io.weir.cli.client.NodeOrPins;
 import io.weir.cli.render.NodeStatus;
@@ -55,12 +55,12 @@ final class StatusCommand extends PrintingCommand {
                 services,
                 node -> {
                     NodeStatus status = NodeStatus.of(node);
-                    return json ? () -> out.println(Json.write(status.json())) : () -> status.print(out);
+                    return json ? () -> out.println(CliJson.write(status.json())) : () -> status.print(out);
                 },
                 path -> {
                     StatusView status = services.status(path);
                     return json
-                            ? () -> out.println(Json.write(PinnedView.of(path, status)))
+                            ? () -> out.println(CliJson.write(PinnedView.of(path, status)))
                             : () -> PinnedStatusPage.print(status, out);
                 },
                 this::note);

@@ -91,7 +91,7 @@ abstract class TextCommand extends RevisingCommand {
             return !isNew;
         }
         if (!yes
-                && !Consent.isGiven(
+                && !Confirmation.isGiven(
                         services,
                         out(),
                         "Apply this?",

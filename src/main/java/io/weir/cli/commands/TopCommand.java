@@ -1,9 +1,9 @@
 package io.weir.cli.commands;
 
+import io.weir.cli.CliJson;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
-import io.weir.cli.Json;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.BackupNote;
 import io.weir.cli.render.Terminal;
@@ -104,7 +104,7 @@ final class TopCommand extends NodeCommand {
             TopFrame frame = TopFrame.between(before, now);
             before = now;
             if (isJson()) {
-                out().println(Json.line(frame.json(order, reversed)));
+                out().println(CliJson.line(frame.json(order, reversed)));
             } else {
                 frame.lines(head(node), order, reversed, Integer.MAX_VALUE, Integer.MAX_VALUE)
                         .forEach(out()::println);

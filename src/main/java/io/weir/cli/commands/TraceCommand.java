@@ -2,11 +2,11 @@
 package io.weir.cli.commands;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.cli.CliJson;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ControlCharacters;
 import io.weir.cli.ExitCode;
-import io.weir.cli.Json;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.BackupNote;
 import io.weir.cli.render.PcapFile;
@@ -143,7 +143,7 @@ final class TraceCommand extends NodeCommand {
             write(file.get(), time, event, verdict);
         }
         if (!isPiped()) {
-            out().println(isJson() ? Json.line(event) : ControlCharacters.replaceAll(line(time, event, verdict)));
+            out().println(isJson() ? CliJson.line(event) : ControlCharacters.replaceAll(line(time, event, verdict)));
         }
         return ++seen < most && !out().checkError();
     }

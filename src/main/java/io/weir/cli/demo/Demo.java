@@ -106,11 +106,11 @@ public final class Demo implements AutoCloseable {
 
     private void distribute() {
         say("");
-        show(CONNECTIONS + " new connections each, %", Distribution.heads(WEIGHTS));
-        show("the weights", Distribution.ofWeights(WEIGHTS).shares());
+        show(CONNECTIONS + " new connections each, %", ServerShares.heads(WEIGHTS));
+        show("the weights", ServerShares.ofWeights(WEIGHTS).shares());
         for (String protocol : List.of("http", "udp")) {
             for (String vip : List.of(DemoNetwork.VIP_V4, DemoNetwork.VIP_V6)) {
-                Distribution distribution = connections(protocol, vip, CONNECTIONS);
+                ServerShares distribution = connections(protocol, vip, CONNECTIONS);
                 show(
                         kind(protocol) + (vip.equals(DemoNetwork.VIP_V4) ? " over IPv4" : " over IPv6"),
                         distribution.shares());
@@ -165,15 +165,15 @@ public final class Demo implements AutoCloseable {
     private void checkAnswers(String sentence) {
         List<String> lines = client("all", DemoNetwork.VIP_V4 + "," + DemoNetwork.VIP_V6, "--count", "50")
                 .finish();
-        int total = Distribution.parse(lines, WEIGHTS).total();
+        int total = ServerShares.parse(lines, WEIGHTS).total();
         expect(total == 4 * 50, "only " + total + " of " + 4 * 50 + " were answered");
         tick(sentence);
     }
 
-    private Distribution connections(String protocol, String vip, int count) {
+    private ServerShares connections(String protocol, String vip, int count) {
         List<String> lines =
                 client(protocol, vip, "--count", String.valueOf(count)).finish();
-        Distribution distribution = Distribution.parse(lines, WEIGHTS);
+        ServerShares distribution = ServerShares.parse(lines, WEIGHTS);
         expect(distribution.total() == count, "only " + distribution.total() + " of " + count + " were answered");
         return distribution;
     }

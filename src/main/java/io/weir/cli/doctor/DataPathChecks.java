@@ -8,7 +8,7 @@ import io.weir.cli.Finding;
 import io.weir.dataplane.PinnedDataplane;
 import io.weir.dataplane.abi.Reason;
 import io.weir.engine.image.Image;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.NetworkLink;
 import io.weir.model.Desired;
 import io.weir.model.Plural;
@@ -104,7 +104,7 @@ public final class DataPathChecks {
         for (NetworkLink link : NetworkLink.all()) {
             XdpMode mode = modes.get(link.name());
             if (mode != null) {
-                findings.add(card(link, mode, Interfaces.driver(link.name()), Interfaces.mergesSegments(link.name())));
+                findings.add(card(link, mode, NetworkInterfaces.driver(link.name()), NetworkInterfaces.mergesSegments(link.name())));
             } else if (link.name().matches("weir-[0-9a-f]{8}-[0-3]") && !link.isUp()) {
                 findings.add(warning("early fragments or silent clients wait in vain while Weir's interface "
                         + link.name() + " is down: ip link set " + link.name() + " up"));

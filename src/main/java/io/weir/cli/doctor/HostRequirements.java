@@ -8,7 +8,7 @@ import io.weir.engine.DataplaneException;
 import io.weir.linux.bpf.Pins;
 import io.weir.linux.files.OwnFiles;
 import io.weir.linux.files.UntrustedFileException;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.AccessLog;
 import io.weir.model.AdminApi;
 import io.weir.model.Cluster;
@@ -52,7 +52,7 @@ public final class HostRequirements {
                         desired.proxies().stream().flatMap(proxy -> proxy.listen().interfaces().stream()),
                         settings.replyInterfaces().stream().flatMap(List::stream))
                 .distinct()
-                .filter(name -> Interfaces.index(name).isEmpty())
+                .filter(name -> NetworkInterfaces.index(name).isEmpty())
                 .map(name -> "there is no interface " + name)
                 .forEach(missing::add);
         missing.addAll(places(settings));
@@ -68,7 +68,7 @@ public final class HostRequirements {
                 .flatMap(proxy -> proxy.listen().interfaces().stream())
                 .distinct()
                 .toList();
-        if (listening.stream().allMatch(name -> Interfaces.index(name).isEmpty())) {
+        if (listening.stream().allMatch(name -> NetworkInterfaces.index(name).isEmpty())) {
             listening.forEach(name -> stoppers.add("there is no interface " + name));
         }
         ControlPlane control = desired.settings().control();

@@ -5,7 +5,7 @@ import static io.weir.cli.Finding.problem;
 import static io.weir.cli.Finding.warning;
 
 import io.weir.cli.Finding;
-import io.weir.dataplane.host.KernelNeeds;
+import io.weir.dataplane.host.KernelRequirements;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,7 +35,7 @@ public final class KernelChecks {
                     problem(
                             "the kernel's BPF JIT is off, and the data path does not load without it: sysctl -w net.core.bpf_jit_enable=1"));
         }
-        return List.of(KernelNeeds.ofThisHost()
+        return List.of(KernelRequirements.ofThisHost()
                 .tooOld()
                 .map(Finding::warning)
                 .orElse(good("kernel " + version + " with BPF, its JIT and BTF")));

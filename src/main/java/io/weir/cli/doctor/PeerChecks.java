@@ -10,7 +10,7 @@ import io.weir.cluster.link.Keyring;
 import io.weir.cluster.link.LinkRefusal;
 import io.weir.cluster.link.LinkSecurity;
 import io.weir.cluster.link.PeerAddress;
-import io.weir.cluster.link.TrialCall;
+import io.weir.cluster.link.TestHandshake;
 import io.weir.config.setup.Network;
 import io.weir.model.Cluster;
 import io.weir.model.IpAddress;
@@ -48,18 +48,18 @@ public final class PeerChecks {
                         .map(file -> "copy " + file + " of one node to all others")
                         .orElse("give all nodes the same :keyring-file")
                 + ", then 'weir reload' on each";
-        return switch (TrialCall.to(address, cluster.bindAddress(), security)) {
-            case TrialCall.Answered answered
+        return switch (TestHandshake.to(address, cluster.bindAddress(), security)) {
+            case TestHandshake.Answered answered
             when answered.hasFirstKey() ->
                 good(peer + " answers as " + answered.node().name()
                         + (cluster.keyringFile().isPresent() ? ", and has our key" : ""));
-            case TrialCall.Answered _ ->
+            case TestHandshake.Answered _ ->
                 warning(peer + " lacks the first key of our keyring: before another is taken out, " + copy);
-            case TrialCall.Refused refused
+            case TestHandshake.Refused refused
             when refused.refusal() == LinkRefusal.NO_KEY ->
                 problem(peer + " has another keyring, so no connections are shared: " + copy);
-            case TrialCall.Refused refused -> problem(peer + " " + refused.why());
-            case TrialCall.Unreachable silent ->
+            case TestHandshake.Refused refused -> problem(peer + " " + refused.why());
+            case TestHandshake.Unreachable silent ->
                 problem(peer + " does not answer (" + silent.why()
                         + "): start weir there, and let its TCP port through firewalls");
         };
@@ -71,12 +71,12 @@ public final class PeerChecks {
         String loopback = bind.family() == Family.V4 ? "127.0.0.1" : "::1";
         PeerAddress own = new PeerAddress(bind.isUnspecified() ? loopback : bind.toString(), cluster.bindPort());
         String stale = "the weir on this host runs with other keys than its keyring has now: weir reload";
-        return switch (TrialCall.to(own, bind, security)) {
-            case TrialCall.Answered answered -> answered.hasFirstKey() ? List.of() : List.of(warning(stale));
-            case TrialCall.Refused refused ->
+        return switch (TestHandshake.to(own, bind, security)) {
+            case TestHandshake.Answered answered -> answered.hasFirstKey() ? List.of() : List.of(warning(stale));
+            case TestHandshake.Refused refused ->
                 List.of(problem(
                         refused.refusal() == LinkRefusal.NO_KEY ? stale : "this host's " + own + " " + refused.why()));
-            case TrialCall.Unreachable silent ->
+            case TestHandshake.Unreachable silent ->
                 List.of(warning("the weir on this host does not answer at " + own + " (" + silent.why()
                         + "): if :cluster has changed, systemctl restart weir"));
         };

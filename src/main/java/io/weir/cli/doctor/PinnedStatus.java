@@ -15,7 +15,7 @@ import io.weir.engine.image.Image.Service;
 import io.weir.engine.image.Image.ServiceKey;
 import io.weir.engine.image.Image.Slots;
 import io.weir.engine.image.ServiceOptions;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.PortRange;
@@ -156,7 +156,7 @@ public final class PinnedStatus {
     private static String place(ServiceKey key, boolean isHere) {
         return key.address()
                 .map(IpAddress::beforePort)
-                .or(() -> isHere ? Interfaces.name(key.interfaceIndex()) : Optional.empty())
+                .or(() -> isHere ? NetworkInterfaces.name(key.interfaceIndex()) : Optional.empty())
                 .orElse("interface " + key.interfaceIndex());
     }
 

@@ -1,6 +1,6 @@
 package io.weir.cli.doctor;
 
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.PacketTap;
 import io.weir.linux.net.RawSocket;
 import io.weir.model.Endpoint;
@@ -28,19 +28,19 @@ final class RouteBack {
      * @param probes with the interface that leads to each one's backend, where its answer is expected
      * @return the interfaces by which the answer to each arrived; probes without an answer are absent
      */
-    static Map<Probe, Set<String>> arrivals(Map<Probe, String> probes) {
-        Map<Probe, Set<String>> arrivals = new HashMap<>();
+    static Map<SynProbe, Set<String>> arrivals(Map<SynProbe, String> probes) {
+        Map<SynProbe, Set<String>> arrivals = new HashMap<>();
         int sequence = ThreadLocalRandom.current().nextInt();
         for (Family family : Family.values()) {
-            Map<Probe, String> awaited = new HashMap<>(probes);
+            Map<SynProbe, String> awaited = new HashMap<>(probes);
             awaited.keySet().removeIf(probe -> probe.client().family() != family);
             if (awaited.isEmpty()) {
                 continue;
             }
             // One tap for all: each one is shown every packet of a busy host.
-            try (PacketTap tap = new PacketTap(Probe.acknowledgementOffset(family), sequence + 1)) {
+            try (PacketTap tap = new PacketTap(SynProbe.acknowledgementOffset(family), sequence + 1)) {
                 for (int round = 0; round < ROUNDS; round++) {
-                    Map<Probe, String> sent = Map.copyOf(awaited);
+                    Map<SynProbe, String> sent = Map.copyOf(awaited);
                     sent.forEach((probe, by) -> send(probe.syn(sequence), probe.backend(), by));
                     listen(tap, awaited, arrivals);
                     sent.forEach((probe, by) -> send(probe.reset(sequence), probe.backend(), by));
@@ -52,19 +52,19 @@ final class RouteBack {
 
     private static void send(byte[] packet, Endpoint to, String by) {
         try (RawSocket socket =
-                new RawSocket(to.address().bytes(), Interfaces.index(by).orElse(0))) {
+                new RawSocket(to.address().bytes(), NetworkInterfaces.index(by).orElse(0))) {
             socket.send(packet);
         }
     }
 
-    private static void listen(PacketTap tap, Map<Probe, String> awaited, Map<Probe, Set<String>> arrivals) {
+    private static void listen(PacketTap tap, Map<SynProbe, String> awaited, Map<SynProbe, Set<String>> arrivals) {
         long end = System.nanoTime() + ROUND.toNanos();
         while (!awaited.isEmpty() && end - System.nanoTime() > 0) {
             tap.next(Duration.ofNanos(end - System.nanoTime())).ifPresent(arrival -> {
-                Optional<Probe> answered = awaited.keySet().stream()
+                Optional<SynProbe> answered = awaited.keySet().stream()
                         .filter(probe -> probe.isAnsweredBy(arrival.head()))
                         .findFirst();
-                Optional<String> by = Interfaces.name(arrival.interfaceIndex());
+                Optional<String> by = NetworkInterfaces.name(arrival.interfaceIndex());
                 if (answered.isPresent() && by.isPresent()) {
                     arrivals.computeIfAbsent(answered.get(), _ -> new HashSet<>())
                             .add(by.get());

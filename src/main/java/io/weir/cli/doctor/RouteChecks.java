@@ -40,7 +40,7 @@ final class RouteChecks {
      * @param direct from this host's address there, to see whether the backend answers probes at all
      * @param clients from the network of the listener's interface and from beyond, as far as the host has these
      */
-    private record Trial(Backend backend, String by, Optional<Probe> direct, List<Probe> clients) {}
+    private record Trial(Backend backend, String by, Optional<SynProbe> direct, List<SynProbe> clients) {}
 
     RouteChecks(Network network, Vrrp vrrp, boolean hasPeers) {
         this.network = network;
@@ -54,17 +54,17 @@ final class RouteChecks {
         List<Trial> trials = backends.stream()
                 .flatMap(backend -> backend.interfaceIn(network).map(by -> trial(backend, by)).stream())
                 .toList();
-        Map<Probe, String> probes = new HashMap<>();
+        Map<SynProbe, String> probes = new HashMap<>();
         trials.forEach(trial -> Stream.concat(trial.direct().stream(), trial.clients().stream())
                 .forEach(probe -> probes.put(probe, trial.by())));
-        Map<Probe, Set<String>> arrivals = RouteBack.arrivals(probes);
+        Map<SynProbe, Set<String>> arrivals = RouteBack.arrivals(probes);
         return trials.stream().map(trial -> judge(trial, arrivals)).toList();
     }
 
     private Trial trial(Backend backend, String by) {
         Family family = backend.endpoint().address().family();
         int port = ThreadLocalRandom.current().nextInt(FIRST_PORT, 1 << 16);
-        Function<IpAddress, Probe> from = client -> new Probe(client, port, backend.endpoint());
+        Function<IpAddress, SynProbe> from = client -> new SynProbe(client, port, backend.endpoint());
         Optional<IpAddress> near = own(
                 family,
                 name -> !name.equals(by)
@@ -91,11 +91,11 @@ final class RouteChecks {
                 .findFirst();
     }
 
-    private Finding judge(Trial trial, Map<Probe, Set<String>> arrivals) {
+    private Finding judge(Trial trial, Map<SynProbe, Set<String>> arrivals) {
         Backend backend = trial.backend();
         List<IpAddress> astray = trial.clients().stream()
                 .filter(probe -> !comesBack(trial, arrivals.getOrDefault(probe, Set.of())))
-                .map(Probe::client)
+                .map(SynProbe::client)
                 .toList();
         boolean someComeBack = astray.size() < trial.clients().size();
         if (!someComeBack

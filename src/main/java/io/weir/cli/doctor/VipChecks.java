@@ -7,7 +7,7 @@ import static io.weir.cli.Finding.warning;
 import io.weir.cli.Finding;
 import io.weir.config.setup.Network.Held;
 import io.weir.linux.KernelException;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.BgpStatus;
 import io.weir.model.Desired;
 import io.weir.model.IpAddress;
@@ -43,7 +43,7 @@ public final class VipChecks {
     /** Long enough for the kernel's second request. */
     private static final int ANSWER_POLLS = 12;
 
-    private final NetworkdChecks networkd = new NetworkdChecks(Path.of("/"), Interfaces::index);
+    private final NetworkdChecks networkd = new NetworkdChecks(Path.of("/"), NetworkInterfaces::index);
     private final Desired desired;
     private final List<Held> addresses;
 

@@ -51,14 +51,14 @@ import io.weir.node.host.ReadyFile;
 import io.weir.node.host.VipFile;
 import io.weir.node.host.WarmUp;
 import io.weir.node.peers.StoredRevisions;
-import io.weir.node.problems.VipHoldings;
+import io.weir.node.problems.VipOwnerRecord;
 import io.weir.node.reload.NodeFile;
 import io.weir.node.reload.NodeRecord;
 import io.weir.node.reload.ReloadForecast;
 import io.weir.node.reload.ReloadRecord;
 import io.weir.node.reload.ReloadSignal;
 import io.weir.node.reload.RunningConfig;
-import io.weir.node.state.StateKeeper;
+import io.weir.node.state.StateStore;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -361,9 +361,9 @@ public final class LocalServices implements CommandServices {
                 ReadyFile.remove(pinPath);
                 VipFile.remove(pinPath);
                 new ConfigOutages(pinPath).write(List.of());
-                StateKeeper.forgetHealth(pinPath);
+                StateStore.forgetHealth(pinPath);
                 StoredRevisions.removeCopy(pinPath);
-                VipHoldings.remove(HeldVips.holdings(pinPath));
+                VipOwnerRecord.remove(HeldVips.holdings(pinPath));
                 return done;
             }
         });

@@ -1,7 +1,7 @@
 package io.weir.cli.render;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.weir.cli.Json;
+import io.weir.cli.CliJson;
 import io.weir.model.Change;
 import java.io.PrintWriter;
 import java.util.List;
@@ -47,7 +47,7 @@ public final class ChangesPage {
 
     public static void print(List<Change> changes, PrintWriter out, boolean json) {
         if (json) {
-            out.println(Json.write(
+            out.println(CliJson.write(
                     new ChangesView(changes.stream().map(ChangeView::of).toList())));
             return;
         }

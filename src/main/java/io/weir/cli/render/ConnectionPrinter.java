@@ -1,8 +1,8 @@
 package io.weir.cli.render;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.cli.CliJson;
 import io.weir.cli.ControlCharacters;
-import io.weir.cli.Json;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -80,7 +80,7 @@ public final class ConnectionPrinter {
     public boolean print(List<JsonNode> rows) {
         StringBuilder text = new StringBuilder();
         if (json) {
-            rows.forEach(row -> text.append(printed++ == 0 ? "[ " : ", ").append(Json.write(row)));
+            rows.forEach(row -> text.append(printed++ == 0 ? "[ " : ", ").append(CliJson.write(row)));
         } else {
             table(rows, text);
             printed += rows.size();

@@ -4,7 +4,7 @@ import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
 import io.weir.config.setup.Network;
 import io.weir.linux.files.OwnFiles;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.OwnAddresses;
 import io.weir.linux.net.RoutingTable;
 import io.weir.model.Cidr;
@@ -38,7 +38,7 @@ public final class SetupHost implements Network {
     @Override
     public List<Held> addresses() {
         return OwnAddresses.held().stream()
-                .flatMap(own -> Interfaces.name(own.interfaceIndex()).stream()
+                .flatMap(own -> NetworkInterfaces.name(own.interfaceIndex()).stream()
                         .map(name -> held(name, IpAddress.ofBytes(own.address()), own.prefixLength())))
                 .filter(held -> !held.address().isLoopback() && !held.address().isLinkLocal())
                 .toList();
@@ -52,7 +52,7 @@ public final class SetupHost implements Network {
     public Optional<String> interfaceTo(IpAddress address) {
         try (RoutingTable routes = new RoutingTable()) {
             return routes.interfaceTo(address.bytes()).stream()
-                    .mapToObj(Interfaces::name)
+                    .mapToObj(NetworkInterfaces::name)
                     .flatMap(Optional::stream)
                     .findFirst();
         }

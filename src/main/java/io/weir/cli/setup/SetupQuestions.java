@@ -5,8 +5,8 @@ import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.config.setup.Setup;
 import io.weir.config.setup.SetupException;
-import io.weir.config.setup.Wish;
-import io.weir.config.setup.Wish.Part;
+import io.weir.config.setup.SetupRequest;
+import io.weir.config.setup.SetupRequest.Part;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Mode;
@@ -100,7 +100,7 @@ public final class SetupQuestions {
 
     /** The options for which there is no question. */
     public record Unasked(
-            String name, boolean unicast, Mode mode, List<String> sources, Optional<Wish.Peering> peering) {}
+            String name, boolean unicast, Mode mode, List<String> sources, Optional<SetupRequest.Peering> peering) {}
 
     public SetupQuestions(CommandServices services, PrintWriter out, Unasked unasked, Map<Part, List<String>> options) {
         this.services = services;
@@ -230,8 +230,8 @@ public final class SetupQuestions {
                                 : "the input has ended"));
     }
 
-    private Wish wish() {
-        return new Wish(
+    private SetupRequest wish() {
+        return new SetupRequest(
                 unasked.name(),
                 parsed(Part.VIPS, IpAddress::parse),
                 parsed(Part.PORTS, port -> PortRange.parse(port).toString()),

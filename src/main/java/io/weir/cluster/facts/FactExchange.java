@@ -44,7 +44,7 @@ public final class FactExchange {
     private final LocalDecisions local;
     private final DrainWait drains;
     private final HealthTrust trust;
-    private final Dissent dissent;
+    private final HealthConflicts dissent;
     private final FactPeers peers = new FactPeers();
     private final FactCounters counters = new FactCounters();
     private long startedAt;
@@ -72,7 +72,7 @@ public final class FactExchange {
         this.trust = new HealthTrust(
                 new CheckAssignment(self, sync.checkers()), sync.health(), peers, store, local, listener);
         this.sender = new FactSender(network, random, peers, store, shared, trust, counters);
-        this.dissent = new Dissent(store, local, trust);
+        this.dissent = new HealthConflicts(store, local, trust);
         this.drains = new DrainWait(shared.contains(Kind.DRAIN), sync.conntrack(), network, listener);
         this.startedAt = start.now();
         this.nextExchange = start.now() + random.nextLong(this.interval);

@@ -65,7 +65,7 @@ final class FactWriter {
         return frames;
     }
 
-    /** @param results at least one, and at most {@link Dissent#LIMIT} */
+    /** @param results at least one, and at most {@link HealthConflicts#LIMIT} */
     static byte[] dissent(List<Decision.Checked> results) {
         return latest(list(RESULTS, results, LONGEST, FactWriter::result).getFirst());
     }

@@ -33,7 +33,7 @@ final class AcceptedConnection {
 
     void serve() {
         try {
-            Optional<SealedFrame> frame = session.reader().next(session.kind().frameBytes());
+            Optional<EncryptedFrame> frame = session.reader().next(session.kind().frameBytes());
             while (frame.isPresent()) {
                 take(frame.get());
                 frame = session.reader().next(session.kind().frameBytes());
@@ -53,7 +53,7 @@ final class AcceptedConnection {
         }
     }
 
-    private void take(SealedFrame frame) throws IOException {
+    private void take(EncryptedFrame frame) throws IOException {
         switch (frame.type()) {
             case DATA -> {
                 if (handler.accepts(session.kind(), session.peer())) {
@@ -63,7 +63,7 @@ final class AcceptedConnection {
                 }
             }
             case ASK -> {
-                session.writer().write(SealedFrame.answer());
+                session.writer().write(EncryptedFrame.answer());
                 session.writer().flush();
             }
             case IDENTITY, ANSWER -> throw new RefusedLinkException(LinkRefusal.MALFORMED);

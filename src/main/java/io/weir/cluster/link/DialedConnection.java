@@ -39,7 +39,7 @@ final class DialedConnection implements AutoCloseable {
     }
 
     void write(byte[] content) throws IOException {
-        session.writer().write(SealedFrame.data(content));
+        session.writer().write(EncryptedFrame.data(content));
         askable = true;
     }
 
@@ -50,7 +50,7 @@ final class DialedConnection implements AutoCloseable {
     void askAndFlush(long everyMillis) throws IOException {
         long now = System.nanoTime();
         if (askable && !waiting && now - askedLast >= TimeUnit.MILLISECONDS.toNanos(everyMillis)) {
-            session.writer().write(SealedFrame.ask());
+            session.writer().write(EncryptedFrame.ask());
             askedLast = now;
             waitingSince = now;
             waiting = true;
@@ -78,9 +78,9 @@ final class DialedConnection implements AutoCloseable {
 
     private void readAnswers() {
         try {
-            Optional<SealedFrame> frame = session.reader().next(0);
+            Optional<EncryptedFrame> frame = session.reader().next(0);
             while (frame.isPresent()) {
-                if (frame.get().type() != SealedFrame.Type.ANSWER) {
+                if (frame.get().type() != EncryptedFrame.Type.ANSWER) {
                     throw new RefusedLinkException(LinkRefusal.MALFORMED);
                 }
                 waiting = false;

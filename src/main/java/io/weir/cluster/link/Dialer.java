@@ -29,12 +29,12 @@ final class Dialer {
         this.context = context;
     }
 
-    String nameOf(Callee callee) {
+    String nameOf(DialTarget callee) {
         return callee.text(context.handler());
     }
 
     /** @throws IOException if the peer cannot be reached or fails the handshake; the latter is counted */
-    DialedConnection dial(Callee callee, LinkKind kind) throws IOException {
+    DialedConnection dial(DialTarget callee, LinkKind kind) throws IOException {
         PeerAddress address = callee.address();
         InetSocketAddress remote = address.resolve();
         if (remote.isUnresolved()) {

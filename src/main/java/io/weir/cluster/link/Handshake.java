@@ -74,7 +74,7 @@ final class Handshake {
         out.write(hello.bytes());
         out.flush();
         Reply reply = Reply.read(in);
-        Optional<Key> key = keyring.byId(reply.key());
+        Optional<ClusterKey> key = keyring.byId(reply.key());
         switch (reply.verdict()) {
             case TAKEN -> {
                 if (key.isEmpty() && !keyring.isEmpty()) {
@@ -87,12 +87,12 @@ final class Handshake {
         Optional<KeyExchange> exchange = exchange(key, hello, reply, in, out);
         SessionKeys keys =
                 exchange.isPresent() ? exchange.get().call() : SessionKeys.of(key, new Transcript(hello, reply));
-        SealedFrameReader reader = new SealedFrameReader(in, keys.byCalled());
-        SealedFrameWriter writer = new SealedFrameWriter(out, keys.byCaller());
+        EncryptedFrameReader reader = new EncryptedFrameReader(in, keys.byCalled());
+        EncryptedFrameWriter writer = new EncryptedFrameWriter(out, keys.byCaller());
         Identity peer = identity(reader.next(IDENTITY_BYTES));
         check.require(peer);
-        writer.write(new SealedFrame(
-                SealedFrame.Type.IDENTITY, introduction.apply(peer).bytes()));
+        writer.write(new EncryptedFrame(
+                EncryptedFrame.Type.IDENTITY, introduction.apply(peer).bytes()));
         writer.flush();
         return new Session(kind, peer, reply.key(), keys.forwardSecret(), reader, writer);
     }
@@ -110,7 +110,7 @@ final class Handshake {
         if (!nonces.isNew(hello.nonce())) {
             throw new RefusedLinkException(LinkRefusal.REPLAYED);
         }
-        Optional<Key> key =
+        Optional<ClusterKey> key =
                 hello.keys().stream().flatMap(id -> keyring.byId(id).stream()).findFirst();
         if (key.isEmpty() && !(keyring.isEmpty() && hello.keys().isEmpty())) {
             throw refused(Reply.noKey(), LinkRefusal.NO_KEY, out);
@@ -119,17 +119,17 @@ final class Handshake {
         if (requireForwardSecrecy && version == Hello.FIRST) {
             throw refused(Reply.tooOld(), LinkRefusal.NO_FORWARD_SECRECY, out);
         }
-        Reply reply = new Reply(version, Reply.Verdict.TAKEN, key.map(Key::id).orElse(0L), nonce());
+        Reply reply = new Reply(version, Reply.Verdict.TAKEN, key.map(ClusterKey::id).orElse(0L), nonce());
         out.write(reply.bytes());
         Optional<KeyExchange> exchange = exchange(key, hello, reply, in, out);
         SessionKeys keys = exchange.isPresent()
                 ? exchange.get().answer(proved)
                 : SessionKeys.of(key, new Transcript(hello, reply));
-        SealedFrameReader reader = new SealedFrameReader(in, keys.byCaller());
-        SealedFrameWriter writer = new SealedFrameWriter(out, keys.byCalled());
-        writer.write(new SealedFrame(SealedFrame.Type.IDENTITY, self.bytes()));
+        EncryptedFrameReader reader = new EncryptedFrameReader(in, keys.byCaller());
+        EncryptedFrameWriter writer = new EncryptedFrameWriter(out, keys.byCalled());
+        writer.write(new EncryptedFrame(EncryptedFrame.Type.IDENTITY, self.bytes()));
         writer.flush();
-        Optional<SealedFrame> frame = reader.next(IDENTITY_BYTES);
+        Optional<EncryptedFrame> frame = reader.next(IDENTITY_BYTES);
         if (frame.isEmpty() && hello.version() > Hello.FIRST) { // with keys, it has shown by now that it has ours
             throw new DeclinedLinkException("the caller wanted another node");
         }
@@ -144,20 +144,20 @@ final class Handshake {
 
     /** Empty for a session of version 1. */
     private Optional<KeyExchange> exchange(
-            Optional<Key> key, Hello hello, Reply reply, InputStream in, OutputStream out) throws RefusedLinkException {
+            Optional<ClusterKey> key, Hello hello, Reply reply, InputStream in, OutputStream out) throws RefusedLinkException {
         if (reply.version() == Hello.FIRST) {
             if (requireForwardSecrecy) {
                 throw new RefusedLinkException(LinkRefusal.NO_FORWARD_SECRECY);
             }
             return Optional.empty();
         }
-        Key shared = key.orElseThrow(() -> new RefusedLinkException(LinkRefusal.NO_KEY));
+        ClusterKey shared = key.orElseThrow(() -> new RefusedLinkException(LinkRefusal.NO_KEY));
         return Optional.of(new KeyExchange(shared, new Transcript(hello, reply), ephemeralKeys, in, out));
     }
 
-    private static Identity identity(Optional<SealedFrame> first) throws IOException {
-        SealedFrame frame = first.orElseThrow(() -> new RefusedLinkException(LinkRefusal.TRUNCATED));
-        if (frame.type() != SealedFrame.Type.IDENTITY) {
+    private static Identity identity(Optional<EncryptedFrame> first) throws IOException {
+        EncryptedFrame frame = first.orElseThrow(() -> new RefusedLinkException(LinkRefusal.TRUNCATED));
+        if (frame.type() != EncryptedFrame.Type.IDENTITY) {
             throw new RefusedLinkException(LinkRefusal.MALFORMED);
         }
         return Identity.of(frame.content());

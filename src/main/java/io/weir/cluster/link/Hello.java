@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
  */
 record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
 
-    static final byte[] MAGIC = Key.ascii("WEIR");
+    static final byte[] MAGIC = ClusterKey.ascii("WEIR");
     static final int NONCE_BYTES = 32;
 
     /** The first version. */
@@ -28,7 +28,7 @@ record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
     /** From this version on, sessions have {@link KeyExchange forward secrecy}. */
     static final byte NEWEST = 2;
 
-    private static final byte[] MARK = Key.ascii("version");
+    private static final byte[] MARK = ClusterKey.ascii("version");
 
     private static final int FIXED_BYTES = MAGIC.length + 3 + NONCE_BYTES;
 
@@ -40,7 +40,7 @@ record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
                 .put(MARK)
                 .put(NEWEST)
                 .array();
-        return new Hello(kind, nonce, keyring.keys().stream().map(Key::id).toList());
+        return new Hello(kind, nonce, keyring.keys().stream().map(ClusterKey::id).toList());
     }
 
     /** The newest version that both nodes speak. */

@@ -18,20 +18,20 @@ public final class Invitations {
 
     public static final Duration LIFETIME = Duration.ofMinutes(10);
 
-    private record Invitation(Key key, long made, byte[] welcome) {}
+    private record Invitation(ClusterKey key, long made, byte[] welcome) {}
 
     private final Map<Long, Invitation> open = new ConcurrentHashMap<>();
 
     /** Returns the token for which a caller gets these bytes. */
     public String offer(byte[] welcome) {
-        byte[] secret = new byte[Key.BYTES];
+        byte[] secret = new byte[ClusterKey.BYTES];
         new SecureRandom().nextBytes(secret);
-        Key key = new Key(secret);
+        ClusterKey key = new ClusterKey(secret);
         open.put(key.id(), new Invitation(key, System.nanoTime(), welcome));
         return HexFormat.of().formatHex(secret);
     }
 
-    List<Key> keys() {
+    List<ClusterKey> keys() {
         open.values().removeIf(invitation -> System.nanoTime() - invitation.made() > LIFETIME.toNanos());
         return open.values().stream().map(Invitation::key).toList();
     }
@@ -40,7 +40,7 @@ public final class Invitations {
     boolean redeem(Session session) throws IOException {
         Invitation invitation = session.forwardSecret() ? open.remove(session.key()) : null;
         if (invitation != null) {
-            session.writer().write(SealedFrame.data(invitation.welcome()));
+            session.writer().write(EncryptedFrame.data(invitation.welcome()));
             session.writer().flush();
         }
         return invitation != null;
@@ -61,7 +61,7 @@ public final class Invitations {
         try (Socket socket = new Socket()) {
             socket.connect(address.resolve(), Dialer.HANDSHAKE_TIMEOUT_MILLIS);
             socket.setSoTimeout(Dialer.HANDSHAKE_TIMEOUT_MILLIS);
-            return TrialCall.shakeHands(socket, address, new LinkSecurity(Keyring.parse("the token", token), true))
+            return TestHandshake.shakeHands(socket, address, new LinkSecurity(Keyring.parse("the token", token), true))
                     .reader()
                     .next(LinkKind.CONFIG.frameBytes())
                     .orElseThrow(() -> new RefusedLinkException(LinkRefusal.NO_KEY))

@@ -24,18 +24,18 @@ import java.util.function.Supplier;
  */
 final class KeyExchange {
 
-    private static final byte[] GREETING = Key.ascii("weir link greeting");
-    private static final byte[] BY_CALLER = Key.ascii("weir link key of caller");
-    private static final byte[] BY_CALLED = Key.ascii("weir link key of called");
+    private static final byte[] GREETING = ClusterKey.ascii("weir link greeting");
+    private static final byte[] BY_CALLER = ClusterKey.ascii("weir link key of caller");
+    private static final byte[] BY_CALLED = ClusterKey.ascii("weir link key of called");
 
-    private final Key shared;
+    private final ClusterKey shared;
     private final Transcript transcript;
     private final Supplier<EphemeralKey> ephemeralKeys;
     private final InputStream in;
     private final OutputStream out;
 
     KeyExchange(
-            Key shared, Transcript greetings, Supplier<EphemeralKey> ephemeralKeys, InputStream in, OutputStream out) {
+            ClusterKey shared, Transcript greetings, Supplier<EphemeralKey> ephemeralKeys, InputStream in, OutputStream out) {
         this.shared = shared;
         this.transcript = greetings;
         this.ephemeralKeys = ephemeralKeys;
@@ -91,7 +91,7 @@ final class KeyExchange {
     }
 
     private void readTag(byte[] purpose) throws IOException {
-        byte[] tag = Hello.exactly(in, Key.TAG_BYTES).array();
+        byte[] tag = Hello.exactly(in, ClusterKey.TAG_BYTES).array();
         if (!MessageDigest.isEqual(tag, shared.tag(purpose, transcript.hash()))) {
             throw new RefusedLinkException(LinkRefusal.WRONG_KEY);
         }

@@ -38,9 +38,9 @@ public final class Keyring {
     private static final Set<PosixFilePermission> STRANGERS = Set.of(
             PosixFilePermission.OTHERS_READ, PosixFilePermission.OTHERS_WRITE, PosixFilePermission.OTHERS_EXECUTE);
 
-    private final List<Key> keys;
+    private final List<ClusterKey> keys;
 
-    private Keyring(List<Key> keys) {
+    private Keyring(List<ClusterKey> keys) {
         this.keys = List.copyOf(keys);
     }
 
@@ -84,7 +84,7 @@ public final class Keyring {
 
     /** @param what start of error messages */
     public static Keyring parse(String what, String text) {
-        List<Key> keys = new ArrayList<>();
+        List<ClusterKey> keys = new ArrayList<>();
         String[] lines = text.split("\\R", -1);
         for (int i = 0; i < lines.length; i++) {
             String line =
@@ -93,7 +93,7 @@ public final class Keyring {
                 continue;
             }
             String place = what + ", line " + (i + 1) + ": ";
-            Key key = key(line).orElseThrow(() -> new UnusableFileException(place + "no key; " + ALLOWED));
+            ClusterKey key = key(line).orElseThrow(() -> new UnusableFileException(place + "no key; " + ALLOWED));
             if (keys.stream().anyMatch(other -> other.id() == key.id())) {
                 throw new UnusableFileException(place + "the same key again; leave it out");
             }
@@ -110,12 +110,12 @@ public final class Keyring {
     }
 
     /** Error messages never contain the text of the file. */
-    private static Optional<Key> key(String line) {
+    private static Optional<ClusterKey> key(String line) {
         try {
             byte[] bytes = line.length() == 64
                     ? HexFormat.of().parseHex(line)
                     : Base64.getDecoder().decode(line.replace('-', '+').replace('_', '/'));
-            return Optional.of(bytes).filter(key -> key.length == Key.BYTES).map(Key::new);
+            return Optional.of(bytes).filter(key -> key.length == ClusterKey.BYTES).map(ClusterKey::new);
         } catch (IllegalArgumentException noKey) {
             return Optional.empty();
         }
@@ -127,7 +127,7 @@ public final class Keyring {
 
     /** Ids of the keys in the order of the file, which do not reveal the keys. Empty without keys. */
     public Optional<String> names() {
-        return Optional.of(keys.stream().map(Key::name).collect(Collectors.joining(", ")))
+        return Optional.of(keys.stream().map(ClusterKey::name).collect(Collectors.joining(", ")))
                 .filter(names -> !names.isEmpty());
     }
 
@@ -136,24 +136,24 @@ public final class Keyring {
     }
 
     /** In the order of the file. */
-    List<Key> keys() {
+    List<ClusterKey> keys() {
         return keys;
     }
 
-    Keyring with(List<Key> more) {
+    Keyring with(List<ClusterKey> more) {
         return new Keyring(Stream.concat(keys.stream(), more.stream()).toList());
     }
 
-    Optional<Key> byId(long id) {
+    Optional<ClusterKey> byId(long id) {
         return keys.stream().filter(key -> key.id() == id).findFirst();
     }
 
     /** Whether it has the same keys in the same order. */
     boolean prefersAs(Keyring other) {
         return keys.stream()
-                .map(Key::id)
+                .map(ClusterKey::id)
                 .toList()
-                .equals(other.keys.stream().map(Key::id).toList());
+                .equals(other.keys.stream().map(ClusterKey::id).toList());
     }
 
     @Override

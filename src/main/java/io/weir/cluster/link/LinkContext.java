@@ -42,7 +42,7 @@ record LinkContext(
      * @throws RefusedLinkException if it is another one
      * @throws DeclinedLinkException if the connection is not needed
      */
-    void requireCalled(Callee called, Identity answering) throws IOException {
+    void requireCalled(DialTarget called, Identity answering) throws IOException {
         LinkHandler.Answer answer = called.node()
                 .map(node -> node.equals(answering.node()) ? LinkHandler.Answer.WANTED : LinkHandler.Answer.WRONG_NODE)
                 .orElseGet(() -> handler.answered(called.address(), answering));
@@ -61,7 +61,7 @@ record LinkContext(
     }
 
     /** @param tokens keys that a caller may use besides the cluster's */
-    Handshake handshake(List<Key> tokens) {
+    Handshake handshake(List<ClusterKey> tokens) {
         LinkSecurity now = security.get();
         return new Handshake(
                 self.get(),

@@ -47,7 +47,7 @@ public final class Links implements AutoCloseable {
     private final List<OutgoingLink> kept = new CopyOnWriteArrayList<>();
     private volatile boolean closed;
 
-    private record Route(Callee callee, LinkKind kind) {}
+    private record Route(DialTarget callee, LinkKind kind) {}
 
     /**
      * Opens the port; {@link #start} begins to accept connections.
@@ -101,11 +101,11 @@ public final class Links implements AutoCloseable {
      *
      * @return false if the queue is full or all links are closed; the frame is dropped
      */
-    public boolean send(Callee callee, LinkKind kind, byte[] frame) {
+    public boolean send(DialTarget callee, LinkKind kind, byte[] frame) {
         return !closed && link(callee, kind).offer(frame);
     }
 
-    private OutgoingLink link(Callee callee, LinkKind kind) {
+    private OutgoingLink link(DialTarget callee, LinkKind kind) {
         return onDemand.computeIfAbsent(
                 new Route(callee, kind),
                 _ -> new OutgoingLink(callee, kind, false, dialer, new OutgoingLink.Listener() {
@@ -117,7 +117,7 @@ public final class Links implements AutoCloseable {
     }
 
     /** Opens a link that stays connected until {@link #release}. */
-    public OutgoingLink keep(Callee callee, LinkKind kind, OutgoingLink.Listener watcher) {
+    public OutgoingLink keep(DialTarget callee, LinkKind kind, OutgoingLink.Listener watcher) {
         OutgoingLink link = new OutgoingLink(callee, kind, true, dialer, watcher);
         kept.add(link);
         return link;
@@ -164,7 +164,7 @@ public final class Links implements AutoCloseable {
 
     /** Why the last connection to an address failed; empty if it did not, or if nothing was sent lately. */
     public Optional<String> failure(PeerAddress address, LinkKind kind) {
-        return Optional.ofNullable(onDemand.get(new Route(Callee.at(address), kind)))
+        return Optional.ofNullable(onDemand.get(new Route(DialTarget.at(address), kind)))
                 .flatMap(OutgoingLink::failure);
     }
 

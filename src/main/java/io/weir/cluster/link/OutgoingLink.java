@@ -40,7 +40,7 @@ public final class OutgoingLink implements AutoCloseable {
         default void failed(String why) {}
     }
 
-    private final Callee callee;
+    private final DialTarget callee;
     private final LinkKind kind;
     private final boolean persistent;
     private final Dialer dialer;
@@ -59,7 +59,7 @@ public final class OutgoingLink implements AutoCloseable {
      * @param persistent whether it stays connected and accepts frames only while connected; otherwise it connects when
      *     there is a frame
      */
-    OutgoingLink(Callee callee, LinkKind kind, boolean persistent, Dialer dialer, Listener listener) {
+    OutgoingLink(DialTarget callee, LinkKind kind, boolean persistent, Dialer dialer, Listener listener) {
         this.callee = callee;
         this.kind = kind;
         this.persistent = persistent;

@@ -13,8 +13,8 @@ record Session(
         Identity peer,
         long key,
         boolean forwardSecret,
-        SealedFrameReader reader,
-        SealedFrameWriter writer) {
+        EncryptedFrameReader reader,
+        EncryptedFrameWriter writer) {
 
     /** Whether the peer speaks a version without forward secrecy. Without encryption there is none to miss. */
     boolean lacksForwardSecrecy() {

@@ -9,28 +9,28 @@ import java.util.Optional;
  * @param byCalled encrypts what the called node sends
  * @param forwardSecret whether the session can be decrypted only by its two nodes, also when the shared key is known
  */
-record SessionKeys(Optional<Seal> byCaller, Optional<Seal> byCalled, boolean forwardSecret) {
+record SessionKeys(Optional<SessionCipher> byCaller, Optional<SessionCipher> byCalled, boolean forwardSecret) {
 
-    private static final byte[] BY_CALLER = Key.ascii("weir link by caller");
-    private static final byte[] BY_CALLED = Key.ascii("weir link by called");
+    private static final byte[] BY_CALLER = ClusterKey.ascii("weir link by caller");
+    private static final byte[] BY_CALLED = ClusterKey.ascii("weir link by called");
     private static final byte[] NO_SECRET = new byte[0];
 
     /** Without a key, nothing is encrypted. */
-    static SessionKeys of(Optional<Key> key, Transcript greetings) {
+    static SessionKeys of(Optional<ClusterKey> key, Transcript greetings) {
         return key.map(shared -> derive(shared, NO_SECRET, greetings))
                 .orElseGet(() -> new SessionKeys(Optional.empty(), Optional.empty(), false));
     }
 
     /** @param secret of the ephemeral keys */
-    static SessionKeys of(Key key, byte[] secret, Transcript all) {
+    static SessionKeys of(ClusterKey key, byte[] secret, Transcript all) {
         return derive(key, secret, all);
     }
 
-    private static SessionKeys derive(Key key, byte[] secret, Transcript transcript) {
+    private static SessionKeys derive(ClusterKey key, byte[] secret, Transcript transcript) {
         byte[] salt = transcript.hash();
         return new SessionKeys(
-                Optional.of(new Seal(key.derive(secret, salt, BY_CALLER))),
-                Optional.of(new Seal(key.derive(secret, salt, BY_CALLED))),
+                Optional.of(new SessionCipher(key.derive(secret, salt, BY_CALLER))),
+                Optional.of(new SessionCipher(key.derive(secret, salt, BY_CALLED))),
                 secret.length > 0);
     }
 }

@@ -160,6 +160,6 @@ public record Revision(Header header, String stored) {
     }
 
     private static String hash(String text) {
-        return Fingerprint.of(Stream.of(text));
+        return TextFingerprint.of(Stream.of(text));
     }
 }

@@ -55,7 +55,7 @@ public final class EdnReader {
             return reader.document();
         } catch (SyntaxException wrong) {
             // After a missing quote, strings and the text between them have changed places.
-            throw reader.openString > 0 ? new SyntaxException(reader.openString, Mistyped.QUOTE) : wrong;
+            throw reader.openString > 0 ? new SyntaxException(reader.openString, SyntaxHints.QUOTE) : wrong;
         }
     }
 
@@ -148,7 +148,7 @@ public final class EdnReader {
 
     private Edn atom(Object token, int line, int depth) {
         return switch (token) {
-            case String _ when text.line() > line -> new Edn.Foreign(Mistyped.OPEN_STRING, line);
+            case String _ when text.line() > line -> new Edn.Foreign(SyntaxHints.OPEN_STRING, line);
             case String value -> new Edn.Text(value, line);
             case Long value -> new Edn.Whole(value, line);
             case Double value -> new Edn.Fraction(value, line);
@@ -278,7 +278,7 @@ public final class EdnReader {
 
     /** Refuses numbers that mean something else than they say. */
     private void refuseMisread(int line) {
-        Mistyped.leadingZero(text.token()).ifPresent(advice -> {
+        SyntaxHints.leadingZero(text.token()).ifPresent(advice -> {
             throw new SyntaxException(
                     line, text.numberWithCommas().map(EdnReader::withoutCommas).orElse(advice));
         });
@@ -290,7 +290,7 @@ public final class EdnReader {
 
     private String explanation(Throwable refused) {
         if (text.token().startsWith("\"")) {
-            return refused instanceof EdnSyntaxException syntax && !text.isAtEnd() ? sentence(syntax) : Mistyped.QUOTE;
+            return refused instanceof EdnSyntaxException syntax && !text.isAtEnd() ? sentence(syntax) : SyntaxHints.QUOTE;
         }
         if (secret.isPresent()) {
             return (secret.get().startsWith("a") ? "an " : "a ") + secret.get() + " is written in straight quotes";
@@ -299,7 +299,7 @@ public final class EdnReader {
             return "a quote is missing before " + Excerpt.of(text.word());
         }
         // The scanner does not check everything: "1e+" and "a/b/c/d" fail with other exceptions.
-        return Mistyped.explain(text.word())
+        return SyntaxHints.explain(text.word())
                 .orElseGet(() -> refused instanceof EdnSyntaxException syntax
                         ? sentence(syntax)
                         : "a word that is neither a number nor a name");

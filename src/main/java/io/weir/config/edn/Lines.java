@@ -70,7 +70,7 @@ public final class Lines {
     /** The line of the first string that does not end on its line. */
     public static Optional<Integer> openString(Edn document) {
         return switch (document) {
-            case Edn.Foreign(String what, int line) when what.equals(Mistyped.OPEN_STRING) -> Optional.of(line);
+            case Edn.Foreign(String what, int line) when what.equals(SyntaxHints.OPEN_STRING) -> Optional.of(line);
             case Edn.Vector vector -> openString(vector.items().stream());
             case Edn.Table table ->
                 openString(table.entries().stream().flatMap(entry -> Stream.of(entry.key(), entry.value())));

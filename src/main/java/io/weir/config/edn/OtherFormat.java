@@ -16,7 +16,7 @@ public final class OtherFormat {
     private OtherFormat() {}
 
     /** The error for a text that is JSON or YAML; empty if it looks like neither. */
-    public static Optional<Finding> in(String text) {
+    public static Optional<ConfigFinding> in(String text) {
         Matcher json = JSON.matcher(text);
         if (json.lookingAt()) {
             int line = 1
@@ -38,8 +38,8 @@ public final class OtherFormat {
         return Optional.empty();
     }
 
-    private static Finding error(int line, String format, String example) {
-        return new Finding(
+    private static ConfigFinding error(int line, String format, String example) {
+        return new ConfigFinding(
                 "",
                 line,
                 "this looks like " + format + "; the configuration is EDN: write {:name \"web\" :port 80} where "

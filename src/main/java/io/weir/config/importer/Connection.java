@@ -12,7 +12,7 @@ import java.util.Set;
  * @param clients those of this prefix that are in no more specific one of the rules
  * @param name the server name of TLS, or {@code *.domain} for those below a domain that no rule names
  */
-record Connection(Listener listener, Cidr clients, String name) {
+record Connection(ImportedListener listener, Cidr clients, String name) {
 
     static final String NO_HELLO = "";
     static final String OTHER_NAME = "?";

@@ -84,8 +84,8 @@ final class Directive {
         return block.stream().filter(inner -> inner.keyword().equals(keyword));
     }
 
-    Refusal refusal(String cause) {
-        return new Refusal(line, cause);
+    InvalidInput refusal(String cause) {
+        return new InvalidInput(line, cause);
     }
 
     /** Its beginning, by which a reader finds it again. */

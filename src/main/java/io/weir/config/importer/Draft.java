@@ -28,7 +28,7 @@ final class Draft {
     record Service(
             Directive origin,
             String name,
-            List<Listener> listeners,
+            List<ImportedListener> listeners,
             Routing routing,
             Map<String, String> options,
             Map<Path, Set<Cidr>> files) {}
@@ -51,13 +51,13 @@ final class Draft {
     void add(
             Directive origin,
             String name,
-            List<Listener> listeners,
-            Function<Listener, Routing> routings,
+            List<ImportedListener> listeners,
+            Function<ImportedListener, Routing> routings,
             Map<String, String> options,
             Map<Path, Set<Cidr>> lists) {
         record Alike(Routing routing, String device, boolean isOnAll, boolean isLoopback) {}
-        Map<Alike, List<Listener>> groups = new LinkedHashMap<>();
-        for (Listener listener : listeners) {
+        Map<Alike, List<ImportedListener>> groups = new LinkedHashMap<>();
+        for (ImportedListener listener : listeners) {
             remarks.read(listener.origin(), () -> {
                 Routing routing = routings.apply(listener);
                 if (routing.pools().isEmpty()) {
@@ -78,7 +78,7 @@ final class Draft {
                         new Service(origin, Forms.unique(name, serviceNames), some, alike.routing(), options, lists))));
     }
 
-    private void requireFamily(Listener listener, Routing routing) {
+    private void requireFamily(ImportedListener listener, Routing routing) {
         IpAddress.Family family = listener.address().family();
         String clients = family == IpAddress.Family.V6 ? "IPv6" : "IPv4";
         if (routing.pools().stream()
@@ -112,33 +112,33 @@ final class Draft {
     }
 
     /** A proxy listens on every combination of its addresses, ports and protocols, so it must not get listeners that lack one. */
-    private static Collection<List<Listener>> listenerGroups(List<Listener> listeners, Routing routing) {
+    private static Collection<List<ImportedListener>> listenerGroups(List<ImportedListener> listeners, Routing routing) {
         boolean mapsPorts = routing.pools().stream()
                 .flatMap(pool -> pool.servers.stream())
                 .anyMatch(server -> server.portOffset != 0);
-        Map<Object, List<Listener>> byPlace = new LinkedHashMap<>();
+        Map<Object, List<ImportedListener>> byPlace = new LinkedHashMap<>();
         listeners.forEach(one -> byPlace.computeIfAbsent(
-                        List.of(one.address().isUnspecified() ? Listener.ANY_V4 : one.address(), one.ports()),
+                        List.of(one.address().isUnspecified() ? ImportedListener.ANY_V4 : one.address(), one.ports()),
                         _ -> new ArrayList<>())
                 .add(one));
-        Collection<List<Listener>> byAddress = merged(
+        Collection<List<ImportedListener>> byAddress = merged(
                 byPlace.values(),
                 some -> List.of(
                         some.getFirst().address().isUnspecified()
-                                ? Listener.ANY_V4
+                                ? ImportedListener.ANY_V4
                                 : some.getFirst().address(),
-                        setOf(some, Listener::protocol),
+                        setOf(some, ImportedListener::protocol),
                         mapsPorts ? some.getFirst().ports() : ""));
-        return merged(byAddress, some -> List.of(setOf(some, Listener::ports), setOf(some, Listener::protocol)));
+        return merged(byAddress, some -> List.of(setOf(some, ImportedListener::ports), setOf(some, ImportedListener::protocol)));
     }
 
-    private static Set<Object> setOf(List<Listener> listeners, Function<Listener, Object> part) {
+    private static Set<Object> setOf(List<ImportedListener> listeners, Function<ImportedListener, Object> part) {
         return listeners.stream().map(part).collect(Collectors.toSet());
     }
 
-    private static Collection<List<Listener>> merged(
-            Collection<List<Listener>> groups, Function<List<Listener>, Object> key) {
-        Map<Object, List<Listener>> merged = new LinkedHashMap<>();
+    private static Collection<List<ImportedListener>> merged(
+            Collection<List<ImportedListener>> groups, Function<List<ImportedListener>, Object> key) {
+        Map<Object, List<ImportedListener>> merged = new LinkedHashMap<>();
         groups.forEach(group ->
                 merged.computeIfAbsent(key.apply(group), _ -> new ArrayList<>()).addAll(group));
         return merged.values();

@@ -62,12 +62,12 @@ final class HaproxyReader {
                 if (!words.isEmpty()) {
                     take(new Directive(line, words), sections);
                 }
-            } catch (Refusal refusal) {
+            } catch (InvalidInput refusal) {
                 remarks.refused(refusal);
             }
         }
         if (!branches.isEmpty()) {
-            throw new Refusal(new Line(file, lines.size()), "an .if has no .endif");
+            throw new InvalidInput(new Line(file, lines.size()), "an .if has no .endif");
         }
         return sections;
     }
@@ -182,7 +182,7 @@ final class HaproxyReader {
             isInWord = quote != 0 || (next != ' ' && next != '\t');
         }
         if (quote != 0) {
-            throw new Refusal(line, "a quote is not closed");
+            throw new InvalidInput(line, "a quote is not closed");
         }
         if (isInWord) {
             words.add(word.toString());

@@ -39,7 +39,7 @@ final class HaproxySection {
     private final HaproxyFile file;
     private final HaproxyRules rules;
     private final HaproxyPool pool;
-    private final List<Listener> listeners = new ArrayList<>();
+    private final List<ImportedListener> listeners = new ArrayList<>();
     private final Map<String, String> options = new LinkedHashMap<>();
     /** What is said of a frontend only if it has a listener, by keyword, since a later line replaces an earlier one. */
     private final Map<String, Directive> ofClients = new LinkedHashMap<>();
@@ -215,13 +215,13 @@ final class HaproxySection {
             } else {
                 String host = place.substring(0, colon).replaceFirst("^(ipv|tcp)[46]?@", "");
                 IpAddress address = host.isEmpty() && place.matches("(ipv|tcp)6@.*")
-                        ? Listener.ANY_V6
-                        : Listener.address(line, host);
-                for (IpAddress one : isDual && address.equals(Listener.ANY_V6)
-                        ? List.of(Listener.ANY_V4, address)
+                        ? ImportedListener.ANY_V6
+                        : ImportedListener.address(line, host);
+                for (IpAddress one : isDual && address.equals(ImportedListener.ANY_V6)
+                        ? List.of(ImportedListener.ANY_V4, address)
                         : List.of(address)) {
                     listeners.add(
-                            new Listener(line, one, line.ports(place.substring(colon + 1)), Protocol.TCP, device));
+                            new ImportedListener(line, one, line.ports(place.substring(colon + 1)), Protocol.TCP, device));
                 }
             }
         }

@@ -80,7 +80,7 @@ public final class Import {
                 text.leaveOutRefused(host.check());
                 return new Import(dialect, draft, text, keepalived);
             }
-        } catch (Refusal refusal) {
+        } catch (InvalidInput refusal) {
             draft.remarks.refused(refusal);
         } catch (IOException unreadable) {
             throw new UnreadableException(
@@ -97,7 +97,7 @@ public final class Import {
             case KEEPALIVED -> {
                 KeepalivedReader reader = new KeepalivedReader(draft, host.name());
                 List<Directive> directives = reader.directives(file, lines);
-                new KeepalivedFile(draft, directives).read();
+                new KeepalivedVirtualServers(draft, directives).read();
                 return new VrrpText(draft, reader).withoutIpvs(directives);
             }
         }
@@ -140,7 +140,7 @@ public final class Import {
             if (beside.remarks.refusals().isEmpty()) {
                 return file;
             }
-        } catch (Refusal refusal) {
+        } catch (InvalidInput refusal) {
             beside.remarks.refused(refusal);
         } catch (IOException unreadable) {
             throw new UnreadableException(

@@ -50,7 +50,7 @@ final class InputFiles {
         }
         bytesLeft -= bytes.length;
         if (bytesLeft < 0 || --filesLeft < 0) {
-            throw new Refusal(
+            throw new InvalidInput(
                     new Line(file, 1), "with all that it includes, the input has more than 32 MiB or 20,000 files");
         }
         String text;
@@ -86,8 +86,8 @@ final class InputFiles {
         }
     }
 
-    private static Refusal tooLarge(Line line, int limit, String unit) {
-        return new Refusal(
+    private static InvalidInput tooLarge(Line line, int limit, String unit) {
+        return new InvalidInput(
                 line,
                 String.format(
                         Locale.ROOT,

@@ -92,7 +92,7 @@ final class KeepalivedMacros {
     private void spend(Line line, String text, int depth) {
         characters += text.length() + 16L;
         if (depth > InputFiles.MAX_DEPTH || characters > MAX_CHARACTERS) {
-            throw new Refusal(line, "its parameters and sequences expand without end, or to more than 16 MiB");
+            throw new InvalidInput(line, "its parameters and sequences expand without end, or to more than 16 MiB");
         }
     }
 

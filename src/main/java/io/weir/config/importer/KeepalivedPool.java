@@ -51,7 +51,7 @@ final class KeepalivedPool {
         this.check = new KeepalivedCheck(draft, virtual);
     }
 
-    Pool read(List<Listener> listeners) {
+    Pool read(List<ImportedListener> listeners) {
         pool.options.put("mode", ":nat");
         remarks.each(
                 virtual.block.stream()
@@ -82,7 +82,7 @@ final class KeepalivedPool {
                 .reduce((_, last) -> last);
     }
 
-    private void take(Directive line, List<Listener> listeners) {
+    private void take(Directive line, List<ImportedListener> listeners) {
         switch (line.keyword()) {
             case "real_server" -> realServer(line, listeners);
             case "sorry_server" -> server(line, listeners).isBackup = true;
@@ -169,7 +169,7 @@ final class KeepalivedPool {
         List<IpAddress> addresses = group == null
                 ? List.of()
                 : group.block.stream()
-                        .flatMap(entry -> KeepalivedFile.addresses(entry, entry.keyword()).stream())
+                        .flatMap(entry -> KeepalivedVirtualServers.addresses(entry, entry.keyword()).stream())
                         .toList();
         if (addresses.isEmpty() || addresses.size() > 16) {
             remarks.differs(
@@ -180,7 +180,7 @@ final class KeepalivedPool {
         }
     }
 
-    private Server server(Directive line, List<Listener> listeners) {
+    private Server server(Directive line, List<ImportedListener> listeners) {
         Server server = new Server(line);
         server.host = line.address(line.word(1)).toString();
         server.port = line.wordOr(2, "0").equals("0") ? 0 : line.port(line.word(2));
@@ -205,7 +205,7 @@ final class KeepalivedPool {
         return server;
     }
 
-    private void realServer(Directive real, List<Listener> listeners) {
+    private void realServer(Directive real, List<ImportedListener> listeners) {
         Server server = server(real, listeners);
         remarks.each(real.block, line -> {
             switch (line.keyword()) {

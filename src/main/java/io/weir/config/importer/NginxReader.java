@@ -106,7 +106,7 @@ final class NginxReader {
                 throw refusal("this '" + text.charAt(at) + "' has no directive before it");
             }
             if (at == text.length() || text.charAt(at) == '}') {
-                throw new Refusal(start, "'" + words.getFirst() + "' does not end with a ';'");
+                throw new InvalidInput(start, "'" + words.getFirst() + "' does not end with a ';'");
             }
             return new Directive(start, words);
         }
@@ -122,7 +122,7 @@ final class NginxReader {
                 at += escape < 0 ? 0 : 1;
             }
             if (quote != 0 && at++ == text.length()) {
-                throw new Refusal(start, "a quote is not closed");
+                throw new InvalidInput(start, "a quote is not closed");
             }
             return word.toString();
         }
@@ -149,8 +149,8 @@ final class NginxReader {
             return text.charAt(at++);
         }
 
-        private Refusal refusal(String cause) {
-            return new Refusal(new Line(file, line), cause);
+        private InvalidInput refusal(String cause) {
+            return new InvalidInput(new Line(file, line), cause);
         }
     }
 

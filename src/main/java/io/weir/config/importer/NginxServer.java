@@ -32,7 +32,7 @@ final class NginxServer {
     private final Directive server;
     private final NginxUpstreams upstreams;
     private final NginxVariables variables;
-    private final List<Listener> listeners = new ArrayList<>();
+    private final List<ImportedListener> listeners = new ArrayList<>();
     private final Map<String, String> options = new LinkedHashMap<>();
     /** The last directive of each keyword that has one value. */
     private final Map<String, Directive> values = new HashMap<>();
@@ -158,10 +158,10 @@ final class NginxServer {
             }
         }
         int colon = place.lastIndexOf(':');
-        IpAddress address = Listener.address(listen, place.substring(0, Math.max(colon, 0)));
-        boolean isDual = address.equals(Listener.ANY_V6) && listen.words.contains("ipv6only=off");
-        for (IpAddress one : isDual ? List.of(Listener.ANY_V4, address) : List.of(address)) {
-            listeners.add(new Listener(
+        IpAddress address = ImportedListener.address(listen, place.substring(0, Math.max(colon, 0)));
+        boolean isDual = address.equals(ImportedListener.ANY_V6) && listen.words.contains("ipv6only=off");
+        for (IpAddress one : isDual ? List.of(ImportedListener.ANY_V4, address) : List.of(address)) {
+            listeners.add(new ImportedListener(
                     listen,
                     one,
                     listen.ports(place.substring(colon + 1)),
@@ -172,7 +172,7 @@ final class NginxServer {
 
     private void rule(Directive rule) {
         List<Cidr> prefixes = switch (rule.word(1)) {
-            case "all" -> List.of(new Cidr(Listener.ANY_V4, 0), new Cidr(Listener.ANY_V6, 0));
+            case "all" -> List.of(new Cidr(ImportedListener.ANY_V4, 0), new Cidr(ImportedListener.ANY_V6, 0));
             case "unix:" -> List.of();
             default -> List.of(MatchKeys.prefix(rule, rule.word(1)));
         };
@@ -211,8 +211,8 @@ final class NginxServer {
     }
 
     /** The addresses and ports on which it listens, each with the directive that names them. */
-    Map<Object, Listener> sockets() {
-        Map<Object, Listener> sockets = new LinkedHashMap<>();
+    Map<Object, ImportedListener> sockets() {
+        Map<Object, ImportedListener> sockets = new LinkedHashMap<>();
         listeners.forEach(one -> sockets.put(List.of(one.address(), one.ports(), one.protocol()), one));
         return sockets;
     }
@@ -226,7 +226,7 @@ final class NginxServer {
         if (!isRead) {
             return;
         }
-        Map<Listener, List<NginxServer>> own = new LinkedHashMap<>();
+        Map<ImportedListener, List<NginxServer>> own = new LinkedHashMap<>();
         sockets().forEach((socket, listener) -> {
             List<NginxServer> all = sharers.getOrDefault(socket, List.of(this));
             if (all.getFirst() == this) {
@@ -249,7 +249,7 @@ final class NginxServer {
                 Map.of());
     }
 
-    private Routing routing(Listener listener, List<NginxServer> all, Directive pass) {
+    private Routing routing(ImportedListener listener, List<NginxServer> all, Directive pass) {
         Consumer<String> loss = text -> remarks.breaks(pass, text);
         if (all.size() == 1) {
             return Routing.of(listener, variables.matchKeys, rules, loss);

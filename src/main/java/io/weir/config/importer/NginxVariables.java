@@ -113,7 +113,7 @@ final class NginxVariables {
         Map<Cidr, String> values = new HashMap<>();
         remarks.each(geo.block, entry -> {
             if (entry.keyword().equals("default")) {
-                Stream.of(Listener.ANY_V4, Listener.ANY_V6)
+                Stream.of(ImportedListener.ANY_V4, ImportedListener.ANY_V6)
                         .forEach(all -> values.putIfAbsent(new Cidr(all, 0), entry.word(1)));
             } else if (Patterns.matches(entry.keyword(), "ranges|delete|.*-.*")) {
                 throw new Unsupported("Weir takes prefixes of clients, not ranges; write them so");

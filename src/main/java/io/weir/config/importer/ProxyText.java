@@ -53,7 +53,7 @@ final class ProxyText {
         this.pools = routing.pools();
         this.remarks = remarks;
         this.ports =
-                service.listeners().stream().map(Listener::ports).distinct().toList();
+                service.listeners().stream().map(ImportedListener::ports).distinct().toList();
         List<Map<String, String>> checks = pools.stream()
                 .flatMap(pool -> pool.servers.stream())
                 .map(server -> server.check)
@@ -124,7 +124,7 @@ final class ProxyText {
 
     /** A socket serves the programs of its own host, and so does IPVS in NAT. A listener on lo needs no key for that. */
     private boolean servesLocalClients(String mode) {
-        Listener first = service.listeners().getFirst();
+        ImportedListener first = service.listeners().getFirst();
         if (first.address().isLoopback() || first.device().equals("lo") || mode.equals(":dsr")) {
             return false;
         }
@@ -139,7 +139,7 @@ final class ProxyText {
     }
 
     private void remarkServersOnThisHost() {
-        Set<IpAddress> own = service.listeners().stream().map(Listener::address).collect(Collectors.toSet());
+        Set<IpAddress> own = service.listeners().stream().map(ImportedListener::address).collect(Collectors.toSet());
         pools.stream()
                 .flatMap(pool -> pool.servers.stream())
                 .filter(server -> !server.isNamed())
@@ -154,9 +154,9 @@ final class ProxyText {
 
     private String listen() {
         Map<String, String> keys = new LinkedHashMap<>();
-        Listener first = service.listeners().getFirst();
+        ImportedListener first = service.listeners().getFirst();
         List<IpAddress> addresses =
-                service.listeners().stream().map(Listener::address).distinct().toList();
+                service.listeners().stream().map(ImportedListener::address).distinct().toList();
         String device = first.address().isLoopback() ? "lo" : first.device();
         if (!device.isEmpty()) {
             keys.put("interfaces", Forms.strings(List.of(device)));
@@ -174,7 +174,7 @@ final class ProxyText {
         keys.put(
                 "protocols",
                 service.listeners().stream()
-                        .map(Listener::protocol)
+                        .map(ImportedListener::protocol)
                         .distinct()
                         .sorted()
                         .map(protocol -> ":" + protocol.name().toLowerCase(Locale.ROOT))
@@ -185,9 +185,9 @@ final class ProxyText {
     /** Weir's {@code :local} has both families. A client of the family that the original never saw would get past the denied ones. */
     private List<Cidr> denied() {
         List<Cidr> denied = routing.deny();
-        Listener first = service.listeners().getFirst();
-        boolean isV4 = first.address().equals(Listener.ANY_V4);
-        Cidr others = new Cidr(isV4 ? Listener.ANY_V6 : Listener.ANY_V4, 0);
+        ImportedListener first = service.listeners().getFirst();
+        boolean isV4 = first.address().equals(ImportedListener.ANY_V4);
+        Cidr others = new Cidr(isV4 ? ImportedListener.ANY_V6 : ImportedListener.ANY_V4, 0);
         IpAddress.Family family = others.address().family();
         if (denied.contains(others)
                 || !first.address().isUnspecified()

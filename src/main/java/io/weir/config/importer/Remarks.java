@@ -78,7 +78,7 @@ final class Remarks {
         meaningless.add(directive);
     }
 
-    void refused(Refusal refusal) {
+    void refused(InvalidInput refusal) {
         refusals.add(refusal.line() + ": " + refusal.getMessage());
     }
 
@@ -90,7 +90,7 @@ final class Remarks {
     void read(Directive directive, Runnable reader) {
         try {
             reader.run();
-        } catch (Refusal refusal) {
+        } catch (InvalidInput refusal) {
             refused(refusal);
         } catch (Unsupported unsupported) {
             breaks(directive, String.valueOf(unsupported.getMessage()));

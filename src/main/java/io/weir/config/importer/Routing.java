@@ -41,7 +41,7 @@ record Routing(
     }
 
     /** @param loss is told what Weir cannot do in the same way */
-    static Routing of(Listener listener, MatchKeys matchKeys, Rules rules, Consumer<String> loss) {
+    static Routing of(ImportedListener listener, MatchKeys matchKeys, Rules rules, Consumer<String> loss) {
         if ((long) matchKeys.prefixes.size() * matchKeys.names.size() > MAX_KINDS) {
             throw new Unsupported("it has too many prefixes and server names together; split the service");
         }
@@ -59,7 +59,7 @@ record Routing(
 
     private static final class Trial {
 
-        private final Listener listener;
+        private final ImportedListener listener;
         private final Rules rules;
         private final Consumer<String> loss;
         private final List<String> names;
@@ -68,14 +68,14 @@ record Routing(
 
         private final Set<Cidr> served = new LinkedHashSet<>();
 
-        Trial(Listener listener, MatchKeys matchKeys, Rules rules, Consumer<String> loss) {
+        Trial(ImportedListener listener, MatchKeys matchKeys, Rules rules, Consumer<String> loss) {
             this.listener = listener;
             this.rules = rules;
             this.loss = loss;
             this.names = List.copyOf(matchKeys.names);
             // A listener of Weir on all addresses has both families, so the rules must hold for both.
             Stream.concat(
-                            Stream.of(new Cidr(Listener.ANY_V4, 0), new Cidr(Listener.ANY_V6, 0)),
+                            Stream.of(new Cidr(ImportedListener.ANY_V4, 0), new Cidr(ImportedListener.ANY_V6, 0)),
                             matchKeys.prefixes.stream().sorted(Comparator.comparingInt(Cidr::prefixLength)))
                     .filter(prefix -> listener.address().isUnspecified()
                             || prefix.address().family() == listener.address().family())

@@ -180,7 +180,7 @@ final class VrrpText {
                 .flatMap(line -> {
                     try {
                         return Stream.of(line.address(line.keyword().replaceFirst("/.*", "")));
-                    } catch (Refusal ignoredByKeepalived) {
+                    } catch (InvalidInput ignoredByKeepalived) {
                         return Stream.empty();
                     }
                 });
@@ -196,7 +196,7 @@ final class VrrpText {
                         .anyMatch(block -> block.keyword().equals("virtual_server") && !carried.contains(block))) {
             return;
         }
-        top.stream().filter(KeepalivedFile::isOfIpvs).forEach(this::remove);
+        top.stream().filter(KeepalivedVirtualServers::isOfIpvs).forEach(this::remove);
         top.stream()
                 .flatMap(directive -> directive.block.stream())
                 .filter(line -> line.keyword().matches("lvs_(sync_daemon|flush|timeouts|notify_fifo).*"))
@@ -234,7 +234,7 @@ final class VrrpText {
     /** keepalived wants its script security for Weir's script, but that could switch off those that the file has already. */
     private static boolean hasScripts(List<Directive> top) {
         return top.stream()
-                .filter(block -> !KeepalivedFile.isOfIpvs(block))
+                .filter(block -> !KeepalivedVirtualServers.isOfIpvs(block))
                 .flatMap(block -> block.block.stream())
                 .anyMatch(line -> line.keyword().matches("notify(_.*)?|(.*_)?script")
                         && !line.keyword().equals("track_script"));

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.keys;
 
+import io.weir.config.schema.EnumKeywords;
 import io.weir.config.schema.HostName;
 import io.weir.config.schema.Keys;
 import io.weir.config.schema.Kind;
 import io.weir.config.schema.Structure;
-import io.weir.config.schema.Words;
 import io.weir.model.CheckOptions;
 import io.weir.model.CheckOptions.Payload;
 import io.weir.model.CheckOptions.Payload.Form;
@@ -117,9 +117,9 @@ final class CheckOptionKeys {
             if (keys.has(name) && !having.contains(type)) {
                 keys.refuse(
                         name,
-                        "a check of :type :" + Words.of(type) + " has none: write :type "
+                        "a check of :type :" + EnumKeywords.of(type) + " has none: write :type "
                                 + having.stream()
-                                        .map(other -> ":" + Words.of(other))
+                                        .map(other -> ":" + EnumKeywords.of(other))
                                         .collect(Collectors.joining(" or ")));
             }
         }
@@ -138,13 +138,13 @@ final class CheckOptionKeys {
     private static Kind<Payload> payload(List<Form> forms, String allowed) {
         Kind<Payload> map = Structure.<Payload>of(allowed, keys -> {
             List<Payload> found = new ArrayList<>();
-            forms.forEach(form -> keys.key(Words.of(form), "")
+            forms.forEach(form -> keys.key(EnumKeywords.of(form), "")
                     .maybe(
                             text(form, allowed),
                             "another form",
                             payload -> Optional.of(payload).filter(_ -> payload.form() == form))
                     .ifPresent(found::add));
-            long written = forms.stream().map(Words::of).filter(keys::has).count();
+            long written = forms.stream().map(EnumKeywords::of).filter(keys::has).count();
             return written == 1 ? found.stream().findFirst() : keys.refuse(allowed);
         });
         return Kind.orMap(text(Form.TEXT, allowed), map, payload -> payload.form() != Form.TEXT);

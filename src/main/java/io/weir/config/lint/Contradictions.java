@@ -1,9 +1,9 @@
 package io.weir.config.lint;
 
-import io.weir.config.edn.Findings;
+import io.weir.config.edn.ConfigFindings;
 import io.weir.config.edn.Lines;
 import io.weir.config.edn.Paths;
-import io.weir.config.schema.Words;
+import io.weir.config.schema.EnumKeywords;
 import io.weir.model.AdminApi;
 import io.weir.model.Contradiction;
 import io.weir.model.Contradiction.GroupPlace;
@@ -24,16 +24,16 @@ public final class Contradictions {
 
     private final List<Integer> indices;
     private final Lines lines;
-    private final Findings findings;
+    private final ConfigFindings findings;
 
-    private Contradictions(List<Integer> indices, Lines lines, Findings findings) {
+    private Contradictions(List<Integer> indices, Lines lines, ConfigFindings findings) {
         this.indices = indices;
         this.lines = lines;
         this.findings = findings;
     }
 
     /** @param proxies the proxies without errors, by their index in the file */
-    public static void find(SortedMap<Integer, Proxy> proxies, Settings settings, Lines lines, Findings findings) {
+    public static void find(SortedMap<Integer, Proxy> proxies, Settings settings, Lines lines, ConfigFindings findings) {
         Contradictions contradictions = new Contradictions(List.copyOf(proxies.keySet()), lines, findings);
         Rules.check(List.copyOf(proxies.values()), settings, proxy -> Optional.empty(), contradictions::tell);
         PoolRules rules = new PoolRules(settings);
@@ -118,7 +118,7 @@ public final class Contradictions {
             case Place.Vip(var address) -> address.toString();
             case Place.Interface(String name) -> "interface " + name;
         };
-        return place + " " + listener.portsText() + " " + Words.of(listener.protocol());
+        return place + " " + listener.portsText() + " " + EnumKeywords.of(listener.protocol());
     }
 
     private static String name(Family family) {

@@ -1,7 +1,7 @@
 package io.weir.config.lint;
 
-import io.weir.config.edn.Finding;
-import io.weir.config.edn.Findings;
+import io.weir.config.edn.ConfigFinding;
+import io.weir.config.edn.ConfigFindings;
 import io.weir.config.edn.Lines;
 import io.weir.config.edn.Paths;
 import io.weir.linux.files.FileAccess;
@@ -46,7 +46,7 @@ public final class Exposures {
     private final ControlPlane settings;
     private final Function<Path, FileAccess> access;
     private final Lines lines;
-    private final Findings findings = new Findings();
+    private final ConfigFindings findings = new ConfigFindings();
 
     private Exposures(Desired desired, Function<Path, FileAccess> access, Lines lines) {
         this.desired = desired;
@@ -59,7 +59,7 @@ public final class Exposures {
      * @param file the configuration file; empty if the configuration has none
      * @param access what other users of this host may do with a file
      */
-    public static List<Finding> in(
+    public static List<ConfigFinding> in(
             Desired desired, Optional<Path> file, Function<Path, FileAccess> access, Lines lines) {
         Exposures found = new Exposures(desired, access, lines);
         file.ifPresent(found::file);

@@ -8,6 +8,6 @@ public record Keyword(String name) {
     }
 
     static Keyword of(Enum<?> constant) {
-        return new Keyword(Words.of(constant));
+        return new Keyword(EnumKeywords.of(constant));
     }
 }

@@ -152,7 +152,7 @@ public interface Kind<T> extends Reader<T> {
 
     /** A keyword for one of the constants of an enum. */
     static <E extends Enum<E>> Kind<E> oneOf(Class<E> type) {
-        Map<String, E> words = Words.of(type);
+        Map<String, E> words = EnumKeywords.of(type);
         String allowed = "write :" + String.join(" or :", words.keySet());
         return of(
                 value -> value.word().filter(words::containsKey).map(words::get).or(() -> value.refuseFor(allowed)),

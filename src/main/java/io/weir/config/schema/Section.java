@@ -1,8 +1,8 @@
 package io.weir.config.schema;
 
+import io.weir.config.edn.ConfigFindings;
 import io.weir.config.edn.Edn;
 import io.weir.config.edn.Excerpt;
-import io.weir.config.edn.Findings;
 import io.weir.model.Problems;
 import io.weir.model.Spelling;
 import java.util.LinkedHashMap;
@@ -36,7 +36,7 @@ public final class Section {
 
     /** An empty map, whose errors are ignored. */
     static Section empty() {
-        return new Section(new Value(new Edn.Table(List.of(), Edn.NO_LINE), "", new Findings()));
+        return new Section(new Value(new Edn.Table(List.of(), Edn.NO_LINE), "", new ConfigFindings()));
     }
 
     private void add(Edn.Entry entry) {

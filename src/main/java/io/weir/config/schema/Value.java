@@ -1,7 +1,7 @@
 package io.weir.config.schema;
 
+import io.weir.config.edn.ConfigFindings;
 import io.weir.config.edn.Edn;
-import io.weir.config.edn.Findings;
 import io.weir.config.edn.Paths;
 import io.weir.config.edn.Secrets;
 import java.util.AbstractList;
@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** A value of the document with its path. Readers report their errors to it. */
-public record Value(Edn edn, String path, Findings findings) {
+public record Value(Edn edn, String path, ConfigFindings findings) {
 
     /** Reports an error at this value. Returns nothing, so that a reader can return the call's result. */
     public <T> Optional<T> refuse(String message) {

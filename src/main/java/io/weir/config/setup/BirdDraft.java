@@ -13,7 +13,7 @@ final class BirdDraft {
     private BirdDraft() {}
 
     /** @param own an address of this host that no other one has */
-    static String of(Wish.Peering peering, IpAddress own) {
+    static String of(SetupRequest.Peering peering, IpAddress own) {
         byte[] bytes = own.bytes();
         StringBuilder text = new StringBuilder("""
                 # BIRD for Weir, written by `weir setup`.

@@ -19,7 +19,7 @@ final class ConfigurationDraft {
 
     private ConfigurationDraft() {}
 
-    static String of(Wish wish, Placement place, boolean isShared, String options) {
+    static String of(SetupRequest wish, InterfacePlacement place, boolean isShared, String options) {
         return """
                 ;; Written by `weir setup`. `weir check` says what is wrong with it; %s.
                 {:proxies
@@ -42,7 +42,7 @@ final class ConfigurationDraft {
                                 + cluster(wish, place, options));
     }
 
-    private static String proxies(Wish wish, Placement place) {
+    private static String proxies(SetupRequest wish, InterfacePlacement place) {
         List<String> proxies = new ArrayList<>();
         for (IpAddress vip : wish.vips()) {
             proxies.add("""
@@ -64,7 +64,7 @@ final class ConfigurationDraft {
     }
 
     /** The keys for the way back from the backends. Those of a pair must see an address that moves. */
-    private static String forwarding(Wish wish, Placement place, IpAddress vip) {
+    private static String forwarding(SetupRequest wish, InterfacePlacement place, IpAddress vip) {
         if (wish.mode() == Mode.DSR) {
             return "\n   :mode :dsr" + (place.routed().contains(vip) ? "\n   :encapsulation :ipip" : "");
         }
@@ -78,7 +78,7 @@ final class ConfigurationDraft {
                 + (wish.peering().isPresent() ? "" : sourcesKey("\n   ", sources(wish, place, vip)));
     }
 
-    private static List<IpAddress> sources(Wish wish, Placement place, IpAddress vip) {
+    private static List<IpAddress> sources(SetupRequest wish, InterfacePlacement place, IpAddress vip) {
         List<IpAddress> named = (wish.mode() == Mode.FULL_NAT ? wish.sources() : wish.gateways())
                 .stream()
                         .filter(source -> source.family() == vip.family() && !source.isLinkLocal())
@@ -92,7 +92,7 @@ final class ConfigurationDraft {
     }
 
     /** With BGP each node has source addresses of its own, so they are in the settings and not in the proxies. */
-    static String ownSources(Wish wish, Placement place) {
+    static String ownSources(SetupRequest wish, InterfacePlacement place) {
         return sourcesKey(
                 "\n  ",
                 wish.vips().stream()
@@ -113,7 +113,7 @@ final class ConfigurationDraft {
     }
 
     /** The first VIP has the name alone; the first one of the other family says which. */
-    private static String name(Wish wish, IpAddress vip) {
+    private static String name(SetupRequest wish, IpAddress vip) {
         int position = wish.vips().indexOf(vip);
         boolean isFirstOfFamily = wish.vips().stream()
                 .filter(other -> other.family() == vip.family())
@@ -141,7 +141,7 @@ final class ConfigurationDraft {
         return text.contains("-") ? "\"" + text + "\"" : text;
     }
 
-    private static String targets(Wish wish, Family family) {
+    private static String targets(SetupRequest wish, Family family) {
         List<Endpoint> targets = wish.targets().stream()
                 .filter(target -> target.address().family() == family)
                 .toList();
@@ -157,7 +157,7 @@ final class ConfigurationDraft {
      * Only where clients can ask for several ports, a target may be without one: connections keep theirs. It is checked by the
      * first.
      */
-    private static String port(Endpoint target, Wish wish) {
+    private static String port(Endpoint target, SetupRequest wish) {
         if (target.hasPort()) {
             return " :port " + target.port();
         }
@@ -169,7 +169,7 @@ final class ConfigurationDraft {
     }
 
     /** Only the operator knows what a UDP service answers to. */
-    private static String checks(Wish wish) {
+    private static String checks(SetupRequest wish) {
         return wish.protocol() == Protocol.UDP ? """
                   ;; To check the targets, give the proxy a :health-check such as {:type :dns}, {:type :udp} or {:type :ping}
                   :health-check-enabled false""" : """
@@ -178,14 +178,14 @@ final class ConfigurationDraft {
     }
 
     /** The keys for the daemon that brings the VIPs here. */
-    private static String vipKeys(Wish wish) {
+    private static String vipKeys(SetupRequest wish) {
         if (wish.isPair()) {
             return "\n  ;; Where keepalived says which node has the VIPs: its vrrp_notify_fifo.\n  :vrrp-notify-fifo \"/run/weir/vrrp\"";
         }
         return wish.peering().isPresent() ? "\n  :bgp {:enabled true}" : "";
     }
 
-    private static String cluster(Wish wish, Placement place, String options) {
+    private static String cluster(SetupRequest wish, InterfacePlacement place, String options) {
         String seeds = place.nodes(wish).stream()
                 .map(peer -> "\"" + peer.beforePort() + ":" + CLUSTER_PORT + "\"")
                 .collect(Collectors.joining(" "));

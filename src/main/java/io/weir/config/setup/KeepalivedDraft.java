@@ -34,7 +34,7 @@ final class KeepalivedDraft {
 
     private KeepalivedDraft() {}
 
-    static String of(Wish wish, Placement place, Network network, boolean isShared) {
+    static String of(SetupRequest wish, InterfacePlacement place, Network network, boolean isShared) {
         String hostName = word(network.hostName());
         IpAddress peer = wish.peer().orElseThrow();
         IpAddress own = place.own().orElseThrow();

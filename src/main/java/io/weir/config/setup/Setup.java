@@ -14,12 +14,12 @@ import java.util.stream.Stream;
 /** The files for a wish, and what is left to do. */
 public final class Setup {
 
-    private final Wish wish;
-    private final Placement place;
+    private final SetupRequest wish;
+    private final InterfacePlacement place;
     private final Network network;
     private final boolean isShared;
 
-    private Setup(Wish wish, Placement place, Network network, boolean isShared) {
+    private Setup(SetupRequest wish, InterfacePlacement place, Network network, boolean isShared) {
         this.isShared = isShared;
         this.wish = wish;
         this.place = place;
@@ -27,8 +27,8 @@ public final class Setup {
     }
 
     /** @throws SetupException if the host does not tell enough, or has no place for it */
-    public static Setup of(Wish wish, Network network) {
-        return new Setup(wish, Placement.of(wish, network), network, false);
+    public static Setup of(SetupRequest wish, Network network) {
+        return new Setup(wish, InterfacePlacement.of(wish, network), network, false);
     }
 
     /** The same with revisions. */

@@ -1,6 +1,6 @@
 package io.weir.config.setup;
 
-import io.weir.config.setup.Wish.Part;
+import io.weir.config.setup.SetupRequest.Part;
 import java.util.List;
 
 /** A wish that cannot be fulfilled on this host. The message is one line that says why, and what to do. */

@@ -14,7 +14,7 @@ import io.weir.linux.bpf.BpfLink;
 import io.weir.linux.bpf.BpfProgram;
 import io.weir.linux.bpf.TcDirection;
 import io.weir.linux.bpf.Xdp;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.NetworkLink;
 import io.weir.model.Settings.XdpMode;
 import java.nio.file.Files;
@@ -58,13 +58,13 @@ public final class Attachments {
     /**
      * The properties of a card that decide whether its driver accepts XDP.
      *
-     * @param offloads those of {@link Interfaces#offloads}
+     * @param offloads those of {@link NetworkInterfaces#offloads}
      * @param members the members of a bond
      */
     private record Card(int mtu, int offloads, Set<Integer> members) {
 
         static Card of(HostLinks host, NetworkLink link) {
-            return new Card(link.mtu(), Interfaces.offloads(link.name()), host.ports(link));
+            return new Card(link.mtu(), NetworkInterfaces.offloads(link.name()), host.ports(link));
         }
     }
 
@@ -82,7 +82,7 @@ public final class Attachments {
             Optional<String> now;
             try (BpfLink link = BpfLink.open(pin)) {
                 int index = link.info().interfaceIndex();
-                now = index == 0 ? Optional.empty() : Interfaces.name(index);
+                now = index == 0 ? Optional.empty() : NetworkInterfaces.name(index);
             }
             if (now.isEmpty()) {
                 PinDirectory.remove(pin);
@@ -116,7 +116,7 @@ public final class Attachments {
         pins.links().keySet().forEach(link -> names.add(link.interfaceName()));
         Map<String, Image.Hook> hooks = new TreeMap<>();
         for (String name : names) {
-            Interfaces.index(name)
+            NetworkInterfaces.index(name)
                     .ifPresent(index -> mode(pins, tc, name, index)
                             .ifPresent(mode -> hooks.put(name, new Image.Hook(index, mode))));
         }
@@ -245,7 +245,7 @@ public final class Attachments {
             linkBelow(host, link, wanted.mode());
             return wanted;
         } catch (KernelException refused) {
-            Attachment tc = ModeChoice.refused(Interfaces.driver(link.name()), refused.errorName());
+            Attachment tc = ModeChoice.refused(NetworkInterfaces.driver(link.name()), refused.errorName());
             boolean isAsked = mode != XdpMode.AUTO;
             if (isAsked) {
                 former.ifPresent(before -> linkBelow(host, link, before));
@@ -319,7 +319,7 @@ public final class Attachments {
 
     /** Detaches everything of Weir's from an interface, which may have been deleted. */
     public void detach(String name) {
-        int index = Interfaces.index(name).orElse(0);
+        int index = NetworkInterfaces.index(name).orElse(0);
         detachXdp(name);
         tc.detach(name, index, TcDirection.INGRESS);
         tc.detach(name, index, TcDirection.EGRESS);

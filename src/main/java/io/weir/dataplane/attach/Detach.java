@@ -1,5 +1,6 @@
 package io.weir.dataplane.attach;
 
+import io.weir.dataplane.host.DelayInterfaces;
 import io.weir.dataplane.host.HostRecord;
 import io.weir.dataplane.host.KernelErrors;
 import io.weir.dataplane.host.LinkName;
@@ -7,11 +8,10 @@ import io.weir.dataplane.host.NextHopNeighbours;
 import io.weir.dataplane.host.OwnedInterfaces;
 import io.weir.dataplane.host.PinDirectory;
 import io.weir.dataplane.host.Sysctls;
-import io.weir.dataplane.host.WaitingInterfaces;
 import io.weir.engine.DataplaneException;
 import io.weir.linux.bpf.TcDirection;
 import io.weir.linux.bpf.TcFilter;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.Plural;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -53,7 +53,7 @@ public final class Detach {
                 held.present().forEach((name, index) -> takeFilters(name, index, done));
             }
             takeClsact(record, done);
-            done.addAll(WaitingInterfaces.remove(record));
+            done.addAll(DelayInterfaces.remove(record));
             pins.removeAll().forEach(directory -> done.add("removed " + directory));
             done.addAll(new Sysctls(record).restore());
             releaseNextHops(record, done);
@@ -89,7 +89,7 @@ public final class Detach {
 
     private static void takeClsact(HostRecord record, List<String> done) {
         for (HostRecord.Entry note : record.entries(HostRecord.CLSACT)) {
-            Interfaces.index(note.subject()).ifPresent(index -> {
+            NetworkInterfaces.index(note.subject()).ifPresent(index -> {
                 boolean bare = Stream.of(TcDirection.values()).allMatch(side -> TcFilter.hasNone(index, side));
                 if (bare) {
                     TcFilter.destroyClsact(index);

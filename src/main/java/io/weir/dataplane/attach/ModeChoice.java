@@ -6,7 +6,7 @@ import io.weir.dataplane.maps.BpfObjects;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.image.Dataplane.Attachment;
 import io.weir.linux.KernelException;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.NetworkLink;
 import io.weir.model.Settings.XdpMode;
 import java.util.List;
@@ -62,7 +62,7 @@ public final class ModeChoice {
     }
 
     private static boolean carriesEthernet(NetworkLink link) {
-        return link.hardwareType() == Interfaces.ARPHRD_ETHER || link.hardwareType() == Interfaces.ARPHRD_LOOPBACK;
+        return link.hardwareType() == NetworkInterfaces.ARPHRD_ETHER || link.hardwareType() == NetworkInterfaces.ARPHRD_LOOPBACK;
     }
 
     /** The program for this mode: only a card's driver passes packets exactly as they arrive on the wire. */

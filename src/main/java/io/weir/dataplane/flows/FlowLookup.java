@@ -1,7 +1,7 @@
 package io.weir.dataplane.flows;
 
 import io.weir.dataplane.abi.FlowAbi;
-import io.weir.dataplane.abi.FlowPlaces;
+import io.weir.dataplane.abi.FlowBuckets;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.Sizes;
@@ -20,7 +20,7 @@ import java.util.function.Predicate;
 public final class FlowLookup {
 
     private final BpfMap table;
-    private final FlowPlaces places;
+    private final FlowBuckets places;
     private final MemorySegment key;
     private final MemorySegment bucket;
     private final StoredFlow record = new StoredFlow();
@@ -32,7 +32,7 @@ public final class FlowLookup {
         this.bucket = FlowAbi.FlowBucket.LAYOUT.allocate(arena);
         MemorySegment settings = maps.apply(MapShape.SETTINGS).element(arena);
         this.places =
-                new FlowPlaces(NodeAbi.Settings.BUCKETS.getInt(settings), NodeAbi.Settings.TABLE_KEY.get(settings));
+                new FlowBuckets(NodeAbi.Settings.BUCKETS.getInt(settings), NodeAbi.Settings.TABLE_KEY.get(settings));
     }
 
     /** The first wanted record between a client and a VIP. It is valid until the next call. */

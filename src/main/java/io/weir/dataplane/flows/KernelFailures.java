@@ -51,7 +51,7 @@ public final class KernelFailures implements FailureSource, AutoCloseable {
     }
 
     private FailedConnection failure(MemorySegment record) {
-        FlowEnds ends = new FlowEnds(record);
+        FlowEndpoints ends = new FlowEndpoints(record);
         return new FailedConnection(
                 ends.time(DiagnosisAbi.Failure.TIME),
                 ends.protocol(),

@@ -14,7 +14,7 @@ import io.weir.dataplane.host.KernelErrors;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.MappedArray;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.RoutingTable;
 import io.weir.model.IpAddress;
 import io.weir.stats.IndexLookup;
@@ -37,13 +37,13 @@ public final class KernelInspection implements Inspection, AutoCloseable {
     private static final int LOOPBACK = 1;
 
     private final BpfObjects objects;
-    private final FlowOrders orders;
+    private final FlowCommands orders;
     private final Jiffies jiffies;
     private final IndexLookup names;
     private Optional<KernelTrace> trace = Optional.empty();
 
     /** @param objects closed after this, as are the orders */
-    public KernelInspection(BpfObjects objects, FlowOrders orders, Jiffies jiffies, IndexLookup names) {
+    public KernelInspection(BpfObjects objects, FlowCommands orders, Jiffies jiffies, IndexLookup names) {
         this.objects = objects;
         this.orders = orders;
         this.jiffies = jiffies;
@@ -81,7 +81,7 @@ public final class KernelInspection implements Inspection, AutoCloseable {
     }
 
     private Prediction prediction(Question question, MemorySegment answer) {
-        FlowEnds ends = new FlowEnds(answer);
+        FlowEndpoints ends = new FlowEndpoints(answer);
         Optional<Reason> reason = ends.reason(DiagnosisAbi.Question.REASON);
         int named = DiagnosisAbi.Question.NAMED.getInt(answer);
         int leaves = DiagnosisAbi.Question.HOP_INTERFACE.getInt(answer);
@@ -110,7 +110,7 @@ public final class KernelInspection implements Inspection, AutoCloseable {
                                         answer,
                                         DiagnosisAbi.Question.NEXT_HOP,
                                         Addresses.family(DiagnosisAbi.Question.NEXT_HOP_FAMILY.getInt(answer))),
-                                Interfaces.name(index).orElse("interface " + index))),
+                                NetworkInterfaces.name(index).orElse("interface " + index))),
                 record(answer));
     }
 

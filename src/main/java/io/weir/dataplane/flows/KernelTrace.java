@@ -13,7 +13,7 @@ import io.weir.dataplane.maps.SettingsTable;
 import io.weir.engine.RefusedException;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.RingBuffer;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import io.weir.stats.IndexLookup;
@@ -114,7 +114,7 @@ final class KernelTrace implements Inspection.Trace {
     }
 
     private TracedPacket packet(MemorySegment record) {
-        FlowEnds ends = new FlowEnds(record);
+        FlowEndpoints ends = new FlowEndpoints(record);
         int verdict = DiagnosisAbi.Trace.VERDICT.getInt(record);
         Optional<Reason> reason = ends.reason(DiagnosisAbi.Trace.REASON);
         int hook = DiagnosisAbi.Trace.HOOK.getInt(record);
@@ -129,7 +129,7 @@ final class KernelTrace implements Inspection.Trace {
                 HOOKS.getOrDefault(hook, ""),
                 interfaces.computeIfAbsent(
                         DiagnosisAbi.Trace.INTERFACE.getInt(record),
-                        index -> Interfaces.name(index).orElse("interface " + index)),
+                        index -> NetworkInterfaces.name(index).orElse("interface " + index)),
                 ends.proxy().flatMap(names::proxy),
                 ends.client(),
                 ends.target(),

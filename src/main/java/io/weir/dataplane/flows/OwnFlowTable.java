@@ -1,9 +1,9 @@
 package io.weir.dataplane.flows;
 
+import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
-import io.weir.dataplane.abi.OrderAbi;
 import io.weir.dataplane.abi.StoredFlow;
 import io.weir.dataplane.host.KernelErrors;
 import io.weir.dataplane.maps.BpfObjects;
@@ -36,17 +36,17 @@ public final class OwnFlowTable implements OwnFlows {
     private static final Path BOOT = Path.of("/proc/sys/kernel/random/boot_id");
 
     private final Function<String, BpfMap> maps;
-    private final OrderCodec codec;
+    private final FlowCommandCodec codec;
     private final Counters counters;
-    private final FlowOrders orders;
+    private final FlowCommands orders;
     private final long table;
 
     /** @param maps the maps by name; the caller closes them */
     public OwnFlowTable(
-            Function<String, BpfMap> maps, Jiffies jiffies, ProxyNames proxies, Counters counters, FlowOrders orders) {
+            Function<String, BpfMap> maps, Jiffies jiffies, ProxyNames proxies, Counters counters, FlowCommands orders) {
         this.orders = orders;
         this.maps = maps;
-        this.codec = new OrderCodec(jiffies, proxies);
+        this.codec = new FlowCommandCodec(jiffies, proxies);
         this.counters = counters;
         // The kernel never gives a map's number to another one, and this map also stays when the flow table is resized.
         this.table = boot() ^ maps.apply(MapShape.TARGETS).info().id();
@@ -59,7 +59,7 @@ public final class OwnFlowTable implements OwnFlows {
      * @param hz what the settings have
      */
     public static OwnFlowTable of(
-            BpfObjects objects, FlowOrders orders, int hz, Supplier<Map<Integer, String>> proxyNames) {
+            BpfObjects objects, FlowCommands orders, int hz, Supplier<Map<Integer, String>> proxyNames) {
         return new OwnFlowTable(
                 objects::map, new Jiffies(hz), new ProxyNames(proxyNames), new Counters(objects::map), orders);
     }
@@ -84,7 +84,7 @@ public final class OwnFlowTable implements OwnFlows {
     @Override
     public void probeIdle() {
         KernelErrors.translate(() -> {
-            orders.runAll(List.of(OrderAbi.ORDER_PROBE_ALL), (work, order) -> OrderAbi.FlowOrder.WORK.set(order, work));
+            orders.runAll(List.of(FlowCommandAbi.ORDER_PROBE_ALL), (work, order) -> FlowCommandAbi.FlowOrder.WORK.set(order, work));
             return true;
         });
     }

@@ -5,7 +5,7 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.lang.foreign.ValueLayout.JAVA_LONG_UNALIGNED;
 
 import io.weir.dataplane.abi.Field;
-import io.weir.dataplane.abi.FlowPlaces;
+import io.weir.dataplane.abi.FlowBuckets;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ServiceAbi;
 import io.weir.dataplane.abi.StoredFlow;
@@ -82,7 +82,7 @@ public final class RouteMarks {
         Field name = ServiceAbi.SniKey.NAME;
         long hash = 0;
         for (long at = 0; at < name.count(); at += Long.BYTES) {
-            hash = FlowPlaces.mix(hash, key.get(JAVA_LONG_UNALIGNED, name.offset() + at));
+            hash = FlowBuckets.mix(hash, key.get(JAVA_LONG_UNALIGNED, name.offset() + at));
         }
         return hash;
     }

@@ -1,6 +1,6 @@
 package io.weir.dataplane.flows;
 
-import io.weir.dataplane.abi.OrderAbi;
+import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.model.NodeId;
 import java.lang.foreign.Arena;
@@ -31,7 +31,7 @@ final class ShadowOwners {
     ShadowOwners(BpfMap map, IntToLongFunction held) {
         this.map = map;
         this.held = held;
-        for (int number = 1; number < OrderAbi.SHADOW_OWNERS; number++) {
+        for (int number = 1; number < FlowCommandAbi.SHADOW_OWNERS; number++) {
             if (held.applyAsLong(number) > 0) {
                 int found = number;
                 name(map, number).ifPresent(owner -> numbers.put(owner, found));
@@ -53,7 +53,7 @@ final class ShadowOwners {
     /** Numbers of shadows without a known owner. */
     Set<Integer> nameless() {
         Set<Integer> nameless = new HashSet<>();
-        for (int number = 1; number < OrderAbi.SHADOW_OWNERS; number++) {
+        for (int number = 1; number < FlowCommandAbi.SHADOW_OWNERS; number++) {
             if (held.applyAsLong(number) > 0 && !numbers.containsValue(number)) {
                 nameless.add(number);
             }
@@ -87,7 +87,7 @@ final class ShadowOwners {
 
     private OptionalInt free() {
         HashSet<Integer> taken = new HashSet<>(numbers.values());
-        for (int number = 1; number < OrderAbi.SHADOW_OWNERS; number++) {
+        for (int number = 1; number < FlowCommandAbi.SHADOW_OWNERS; number++) {
             if (!taken.contains(number) && held.applyAsLong(number) == 0) {
                 return OptionalInt.of(number);
             }
@@ -102,7 +102,7 @@ final class ShadowOwners {
             return OptionalLong.empty();
         }
         try (Arena arena = Arena.ofConfined()) {
-            long table = OrderAbi.ShadowOwner.TABLE.get(read(map, number.getAsInt(), arena));
+            long table = FlowCommandAbi.ShadowOwner.TABLE.get(read(map, number.getAsInt(), arena));
             return table == 0 ? OptionalLong.empty() : OptionalLong.of(table);
         }
     }
@@ -115,8 +115,8 @@ final class ShadowOwners {
     static Optional<NodeId> name(BpfMap map, int number) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment entry = read(map, number, arena);
-            byte[] name = new byte[OrderAbi.ShadowOwner.NAME.size()];
-            MemorySegment.copy(entry, ValueLayout.JAVA_BYTE, OrderAbi.ShadowOwner.NAME.offset(), name, 0, name.length);
+            byte[] name = new byte[FlowCommandAbi.ShadowOwner.NAME.size()];
+            MemorySegment.copy(entry, ValueLayout.JAVA_BYTE, FlowCommandAbi.ShadowOwner.NAME.offset(), name, 0, name.length);
             String text = new String(name, StandardCharsets.US_ASCII).replace("\0", "");
             return text.isEmpty() ? Optional.empty() : Optional.of(new NodeId(text));
         } catch (IllegalArgumentException unnamed) {
@@ -125,17 +125,17 @@ final class ShadowOwners {
     }
 
     private static MemorySegment read(BpfMap map, int number, Arena arena) {
-        MemorySegment entry = OrderAbi.ShadowOwner.LAYOUT.allocate(arena);
+        MemorySegment entry = FlowCommandAbi.ShadowOwner.LAYOUT.allocate(arena);
         map.lookup(key(number, arena), entry);
         return entry;
     }
 
     private void write(int number, NodeId owner, long table) {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment entry = OrderAbi.ShadowOwner.LAYOUT.allocate(arena);
-            OrderAbi.ShadowOwner.TABLE.set(entry, table);
+            MemorySegment entry = FlowCommandAbi.ShadowOwner.LAYOUT.allocate(arena);
+            FlowCommandAbi.ShadowOwner.TABLE.set(entry, table);
             byte[] name = owner.name().getBytes(StandardCharsets.US_ASCII);
-            MemorySegment.copy(name, 0, entry, ValueLayout.JAVA_BYTE, OrderAbi.ShadowOwner.NAME.offset(), name.length);
+            MemorySegment.copy(name, 0, entry, ValueLayout.JAVA_BYTE, FlowCommandAbi.ShadowOwner.NAME.offset(), name.length);
             map.update(key(number, arena), entry);
         }
     }

@@ -1,11 +1,11 @@
 package io.weir.dataplane.flows;
 
 import io.weir.dataplane.abi.Field;
+import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
-import io.weir.dataplane.abi.OrderAbi;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.dataplane.maps.SourceTable;
 import io.weir.flow.FlowRecord;
@@ -33,8 +33,8 @@ import java.util.function.Supplier;
 public final class ShadowTable implements Shadows, AutoCloseable {
 
     private final BpfObjects objects;
-    private final FlowOrders orders;
-    private final OrderCodec codec;
+    private final FlowCommands orders;
+    private final FlowCommandCodec codec;
     private final SourceTable sources;
     private final ShadowOwners owners;
     private final Runnable closing;
@@ -50,7 +50,7 @@ public final class ShadowTable implements Shadows, AutoCloseable {
      */
     public ShadowTable(
             BpfObjects objects,
-            FlowOrders orders,
+            FlowCommands orders,
             Jiffies jiffies,
             ProxyNames proxies,
             SourceTable sources,
@@ -61,12 +61,12 @@ public final class ShadowTable implements Shadows, AutoCloseable {
         this.objects = objects;
         this.orders = orders;
         this.closing = closing;
-        this.codec = new OrderCodec(jiffies, proxies);
+        this.codec = new FlowCommandCodec(jiffies, proxies);
         this.owners = new ShadowOwners(
-                objects.map(MapShape.SHADOW_OWNERS), number -> read(OrderAbi.ShadowState.OWNED, number));
+                objects.map(MapShape.SHADOW_OWNERS), number -> read(FlowCommandAbi.ShadowState.OWNED, number));
         Set<Integer> nameless = owners.nameless();
         if (!nameless.isEmpty()) {
-            walk(OrderAbi.ORDER_REMOVE, nameless, flow -> true);
+            walk(FlowCommandAbi.ORDER_REMOVE, nameless, flow -> true);
         }
     }
 
@@ -76,7 +76,7 @@ public final class ShadowTable implements Shadows, AutoCloseable {
      * @param hz what the settings have
      */
     public static ShadowTable of(BpfObjects objects, int hz, Supplier<Map<Integer, String>> proxyNames) {
-        FlowOrders orders = new FlowOrders(objects);
+        FlowCommands orders = new FlowCommands(objects);
         return new ShadowTable(
                 objects,
                 orders,
@@ -88,7 +88,7 @@ public final class ShadowTable implements Shadows, AutoCloseable {
     }
 
     /** Drops the flows of all peers: a node without a cluster would keep them for ever. */
-    public static void forgetAll(BpfObjects objects, FlowOrders orders, Jiffies jiffies) {
+    public static void forgetAll(BpfObjects objects, FlowCommands orders, Jiffies jiffies) {
         try (ShadowTable table = new ShadowTable(
                 objects, orders, jiffies, new ProxyNames(Map::of), new SourceTable(objects::map), () -> {}, () -> {})) {
             table.owners().forEach(table::forget);
@@ -110,15 +110,15 @@ public final class ShadowTable implements Shadows, AutoCloseable {
         List<FlowRecord> refused = new ArrayList<>();
         List<FlowRecord> unknown = new ArrayList<>();
         int[] stored = {0};
-        FlowOrders.Batch<FlowRecord> batch =
-                orders.batch(writer(OrderAbi.ORDER_PUT, number.getAsInt()), (flow, result) -> {
+        FlowCommands.Batch<FlowRecord> batch =
+                orders.batch(writer(FlowCommandAbi.ORDER_PUT, number.getAsInt()), (flow, result) -> {
                     switch (result) {
-                        case OrderAbi.ORDER_KEPT -> kept.add(flow);
-                        case OrderAbi.ORDER_REFUSED -> refused.add(flow);
-                        case OrderAbi.ORDER_OUTDATED -> {} // its owner will learn of the later flow
+                        case FlowCommandAbi.ORDER_KEPT -> kept.add(flow);
+                        case FlowCommandAbi.ORDER_REFUSED -> refused.add(flow);
+                        case FlowCommandAbi.ORDER_OUTDATED -> {} // its owner will learn of the later flow
                         default -> {
                             stored[0]++;
-                            if (result == OrderAbi.ORDER_UNKNOWN || codec.isStrange(flow)) {
+                            if (result == FlowCommandAbi.ORDER_UNKNOWN || codec.isStrange(flow)) {
                                 unknown.add(flow);
                             }
                         }
@@ -131,7 +131,7 @@ public final class ShadowTable implements Shadows, AutoCloseable {
 
     @Override
     public void remove(NodeId owner, List<FlowRecord> flows) {
-        owners.known(owner).ifPresent(number -> orders.runAll(flows, writer(OrderAbi.ORDER_REMOVE, number)));
+        owners.known(owner).ifPresent(number -> orders.runAll(flows, writer(FlowCommandAbi.ORDER_REMOVE, number)));
     }
 
     private BiConsumer<FlowRecord, byte[]> writer(int work, int owner) {
@@ -146,24 +146,24 @@ public final class ShadowTable implements Shadows, AutoCloseable {
             return; // the flows stay with this owner until it sends all of them again
         }
         orders.runAll(flows, (flow, order) -> {
-            codec.write(order, OrderAbi.ORDER_TURN, owner.getAsInt(), flow, sources);
-            OrderAbi.FlowOrder.HEIR.set(order, heir.getAsInt());
+            codec.write(order, FlowCommandAbi.ORDER_TURN, owner.getAsInt(), flow, sources);
+            FlowCommandAbi.FlowOrder.HEIR.set(order, heir.getAsInt());
         });
     }
 
     @Override
     public long removeIf(NodeId owner, Predicate<FlowRecord> gone) {
-        return walk(OrderAbi.ORDER_REMOVE, owner, gone);
+        return walk(FlowCommandAbi.ORDER_REMOVE, owner, gone);
     }
 
     @Override
     public long claim(NodeId owner, Predicate<FlowRecord> mine) {
-        return walk(OrderAbi.ORDER_CLAIM, owner, mine);
+        return walk(FlowCommandAbi.ORDER_CLAIM, owner, mine);
     }
 
     @Override
     public long forget(NodeId owner) {
-        return walk(OrderAbi.ORDER_REMOVE, owner, flow -> true);
+        return walk(FlowCommandAbi.ORDER_REMOVE, owner, flow -> true);
     }
 
     @Override
@@ -184,12 +184,12 @@ public final class ShadowTable implements Shadows, AutoCloseable {
     @Override
     public long count(NodeId owner) {
         OptionalInt number = owners.known(owner);
-        return number.isEmpty() ? 0 : read(OrderAbi.ShadowState.OWNED, number.getAsInt());
+        return number.isEmpty() ? 0 : read(FlowCommandAbi.ShadowState.OWNED, number.getAsInt());
     }
 
     @Override
     public long size() {
-        return read(OrderAbi.ShadowState.ALL, 0);
+        return read(FlowCommandAbi.ShadowState.ALL, 0);
     }
 
     @Override
@@ -214,9 +214,9 @@ public final class ShadowTable implements Shadows, AutoCloseable {
         long now = orders.now();
         IntFunction<IpAddress> addresses = SourceTable.reader(objects::map);
         long[] done = {0};
-        FlowOrders.Batch<Map.Entry<FlowRecord, Integer>> batch = orders.batch(
+        FlowCommands.Batch<Map.Entry<FlowRecord, Integer>> batch = orders.batch(
                 (owned, order) -> codec.write(order, work, owned.getValue(), owned.getKey(), sources),
-                (_, result) -> done[0] += result == OrderAbi.ORDER_DONE ? 1 : 0);
+                (_, result) -> done[0] += result == FlowCommandAbi.ORDER_DONE ? 1 : 0);
         FlowTable.walkRecords(objects.map(MapShape.FLOWS), stored -> {
             if (stored.state() == FlowState.SHADOWED && numbers.contains(stored.owner())) {
 

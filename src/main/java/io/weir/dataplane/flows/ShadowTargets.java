@@ -1,8 +1,8 @@
 package io.weir.dataplane.flows;
 
+import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.MapShape;
-import io.weir.dataplane.abi.OrderAbi;
 import io.weir.dataplane.maps.TargetTable;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Endpoint;
@@ -74,7 +74,7 @@ public final class ShadowTargets implements AutoCloseable {
 
     private boolean isEmpty() {
         try (Arena arena = Arena.ofConfined()) {
-            return OrderAbi.ShadowState.ALL.get(
+            return FlowCommandAbi.ShadowState.ALL.get(
                             maps.apply(MapShape.SHADOW_STATE).element(arena))
                     == 0;
         }

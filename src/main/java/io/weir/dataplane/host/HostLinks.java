@@ -1,7 +1,7 @@
 package io.weir.dataplane.host;
 
 import io.weir.dataplane.abi.NodeAbi;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.NetworkLink;
 import io.weir.linux.net.XdpFeatures;
 import java.util.HashSet;
@@ -28,7 +28,7 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
     private static final String VLAN = "vlan";
 
     public static HostLinks read() {
-        return of(NetworkLink.all(), RedirectSupport::now, link -> Interfaces.takesTagsOff(link.name()));
+        return of(NetworkLink.all(), RedirectSupport::now, link -> NetworkInterfaces.takesTagsOff(link.name()));
     }
 
     /** @param takesTagsOff called only for interfaces with VLAN devices */
@@ -109,7 +109,7 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
         if (!seen.add(link.index())) {
             return;
         }
-        if (link.hardwareType() == Interfaces.ARPHRD_ETHER) {
+        if (link.hardwareType() == NetworkInterfaces.ARPHRD_ETHER) {
             localMacs.add(NodeAbi.localMacKey(at, link.mac()));
         }
         links.values().stream()

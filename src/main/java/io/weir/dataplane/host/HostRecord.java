@@ -80,7 +80,7 @@ public final class HostRecord {
             case OwnedInterfaces.KIND ->
                 isInterface(entry.subject()) && entry.before().matches("[0-9]{1,9}");
             case CLSACT -> isInterface(entry.subject());
-            case WaitingInterfaces.KIND -> WaitingInterfaces.isPossible(this, entry);
+            case DelayInterfaces.KIND -> DelayInterfaces.isPossible(this, entry);
             default -> true; // of another version; nothing acts on it
         };
         if (!isPossible) {

@@ -20,10 +20,10 @@ public final class KernelErrors {
     }
 
     public static DataplaneException translate(KernelException refused) {
-        return translate(KernelNeeds.ofThisHost(), refused);
+        return translate(KernelRequirements.ofThisHost(), refused);
     }
 
-    static DataplaneException translate(KernelNeeds needs, KernelException refused) {
+    static DataplaneException translate(KernelRequirements needs, KernelException refused) {
         return needs.unmet(refused)
                 .map(unmet -> new DataplaneException(unmet + "; " + refused.getMessage(), Errno.EOPNOTSUPP, refused))
                 .orElseGet(() -> {

@@ -2,7 +2,7 @@ package io.weir.dataplane.host;
 
 import io.weir.engine.DataplaneException;
 import io.weir.linux.Errno;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -65,7 +65,7 @@ public final class OwnedInterfaces {
         Map<String, Integer> present = new TreeMap<>();
         for (HostRecord.Entry entry : record.entries(KIND)) {
             int index = Integer.parseInt(entry.before());
-            Interfaces.name(index).ifPresent(name -> present.put(name, index));
+            NetworkInterfaces.name(index).ifPresent(name -> present.put(name, index));
         }
         return present;
     }

@@ -1,7 +1,7 @@
 package io.weir.dataplane.host;
 
 import io.weir.linux.bpf.Xdp;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.NetworkLink;
 import io.weir.linux.net.XdpFeatures;
 import java.util.HashMap;
@@ -55,7 +55,7 @@ final class RedirectSupport {
     private static Map<Integer, XdpFeatures> byDriver(List<NetworkLink> links) {
         Map<Integer, XdpFeatures> features = new HashMap<>();
         for (NetworkLink link : links) {
-            String driver = Interfaces.driver(link.name()).orElse("");
+            String driver = NetworkInterfaces.driver(link.name()).orElse("");
             if (takesFrames(driver, runsNative(link))) {
                 features.put(link.index(), XdpFeatures.TAKES_FRAMES);
             }

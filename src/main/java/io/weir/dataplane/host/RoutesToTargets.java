@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.dataplane.host;
 
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.OwnAddresses;
 import io.weir.linux.net.RoutingTable;
 import io.weir.model.Cidr;
@@ -36,7 +36,7 @@ public final class RoutesToTargets implements AutoCloseable {
     /** Empty if there is no route, or if the target is on this host. */
     public Optional<Route> to(Endpoint target) {
         IpAddress address = target.address();
-        int zone = target.zone().map(name -> Interfaces.index(name).orElse(0)).orElse(0);
+        int zone = target.zone().map(name -> NetworkInterfaces.index(name).orElse(0)).orElse(0);
         return table.sourceTo(address.bytes(), zone)
                 .map(source -> new Route(
                         IpAddress.ofBytes(source),

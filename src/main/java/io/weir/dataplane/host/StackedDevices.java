@@ -1,7 +1,7 @@
 package io.weir.dataplane.host;
 
 import io.weir.engine.DataplaneException;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.NetworkLink;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
@@ -84,7 +84,7 @@ public final class StackedDevices {
             return change.get();
         } catch (DataplaneException failed) {
             if (failed.getCause() instanceof NoSuchFileException
-                    || Interfaces.index(device.name()).isEmpty()) {
+                    || NetworkInterfaces.index(device.name()).isEmpty()) {
                 return List.of();
             }
             throw failed;

@@ -3,7 +3,7 @@ package io.weir.dataplane.maps;
 import io.weir.dataplane.abi.AbiCheck;
 import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.Sizes;
-import io.weir.dataplane.host.KernelNeeds;
+import io.weir.dataplane.host.KernelRequirements;
 import io.weir.linux.Errno;
 import io.weir.linux.KernelException;
 import io.weir.linux.bpf.BpfMap;
@@ -178,7 +178,7 @@ public final class BpfObjects implements AutoCloseable {
             try {
                 program(name);
             } catch (KernelException refused) {
-                refusals.put(name, KernelNeeds.ofThisHost().unmet(refused).orElseThrow(() -> refused));
+                refusals.put(name, KernelRequirements.ofThisHost().unmet(refused).orElseThrow(() -> refused));
                 LOG.debug("{}", refused.getMessage());
             }
         }

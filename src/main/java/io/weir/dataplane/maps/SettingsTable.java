@@ -1,7 +1,7 @@
 package io.weir.dataplane.maps;
 
 import io.weir.dataplane.abi.Field;
-import io.weir.dataplane.abi.FlowPlaces;
+import io.weir.dataplane.abi.FlowBuckets;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.Sizes;
@@ -71,8 +71,8 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /** Where flows stand in the table. */
-    FlowPlaces places() {
-        return new FlowPlaces(
+    FlowBuckets places() {
+        return new FlowBuckets(
                 (int) read(NodeAbi.Settings.BUCKETS), memory.readLong(0, NodeAbi.Settings.TABLE_KEY.offset()));
     }
 

@@ -6,7 +6,7 @@ import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.TargetAbi;
 import io.weir.engine.DataplaneException;
 import io.weir.linux.bpf.BpfMap;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import java.lang.foreign.Arena;
@@ -114,13 +114,13 @@ public final class TargetTable {
         int zone = TargetAbi.Target.INTERFACE.getInt(value);
         return Optional.of(new Endpoint(
                 address,
-                zone == 0 ? Optional.empty() : Optional.of(Interfaces.name(zone).orElse("if" + zone)),
+                zone == 0 ? Optional.empty() : Optional.of(NetworkInterfaces.name(zone).orElse("if" + zone)),
                 TargetAbi.Target.PORT.getInt(value)));
     }
 
     private static int zone(Endpoint endpoint) {
         return endpoint.zone()
-                .map(name -> Interfaces.index(name)
+                .map(name -> NetworkInterfaces.index(name)
                         .orElseThrow(() -> new DataplaneException(
                                 "target " + endpoint + " is on an interface that does not exist", 0)))
                 .orElse(0);

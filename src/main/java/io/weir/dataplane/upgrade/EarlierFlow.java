@@ -1,11 +1,11 @@
 package io.weir.dataplane.upgrade;
 
 import io.weir.dataplane.abi.FlowAbi;
+import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.Jiffies;
-import io.weir.dataplane.abi.OrderAbi;
 import io.weir.dataplane.abi.StoredFlow;
-import io.weir.dataplane.flows.OrderCodec;
+import io.weir.dataplane.flows.FlowCommandCodec;
 import io.weir.model.Flow;
 
 /**
@@ -62,25 +62,25 @@ public record EarlierFlow(
      * @param now jiffies
      */
     void write(byte[] order, FlowState as, long now) {
-        OrderCodec.writeEnds(order, client, vip, target, protocol);
-        OrderAbi.FlowOrder.WORK.set(order, OrderAbi.ORDER_ADOPT);
-        OrderAbi.FlowOrder.AGE.set(order, Jiffies.elapsed(created, now));
-        OrderAbi.FlowOrder.IDLE.set(order, Jiffies.elapsed(seen, now));
-        OrderAbi.FlowOrder.proxy(order, proxy);
-        OrderAbi.FlowOrder.STATE.set(order, as.ordinal());
-        OrderAbi.FlowOrder.FLAGS.set(order, flags);
-        OrderAbi.FlowOrder.ANSWERED.set(order, answered);
-        OrderAbi.FlowOrder.INDEX.set(order, index);
-        OrderAbi.FlowOrder.ACKNOWLEDGMENT.set(order, acknowledgment);
-        OrderAbi.FlowOrder.SCALES.set(order, scales);
-        OrderAbi.FlowOrder.MODE.set(order, translation.mode());
-        OrderAbi.FlowOrder.SOURCE.set(order, translation.source());
-        OrderAbi.FlowOrder.SOURCE_PORT.set(order, translation.sourcePort());
-        OrderAbi.FlowOrder.TUNNEL.set(order, translation.tunnel());
-        OrderAbi.FlowOrder.FIRST_SEQUENCE.set(order, translation.firstSequence());
-        OrderAbi.FlowOrder.PACKETS.set(order, FlowAbi.DIRECTION_FORWARD, totals.packetsToTarget());
-        OrderAbi.FlowOrder.PACKETS.set(order, FlowAbi.DIRECTION_REPLY, totals.packetsToClient());
-        OrderAbi.FlowOrder.BYTES.set(order, FlowAbi.DIRECTION_FORWARD, totals.bytesToTarget());
-        OrderAbi.FlowOrder.BYTES.set(order, FlowAbi.DIRECTION_REPLY, totals.bytesToClient());
+        FlowCommandCodec.writeEnds(order, client, vip, target, protocol);
+        FlowCommandAbi.FlowOrder.WORK.set(order, FlowCommandAbi.ORDER_ADOPT);
+        FlowCommandAbi.FlowOrder.AGE.set(order, Jiffies.elapsed(created, now));
+        FlowCommandAbi.FlowOrder.IDLE.set(order, Jiffies.elapsed(seen, now));
+        FlowCommandAbi.FlowOrder.proxy(order, proxy);
+        FlowCommandAbi.FlowOrder.STATE.set(order, as.ordinal());
+        FlowCommandAbi.FlowOrder.FLAGS.set(order, flags);
+        FlowCommandAbi.FlowOrder.ANSWERED.set(order, answered);
+        FlowCommandAbi.FlowOrder.INDEX.set(order, index);
+        FlowCommandAbi.FlowOrder.ACKNOWLEDGMENT.set(order, acknowledgment);
+        FlowCommandAbi.FlowOrder.SCALES.set(order, scales);
+        FlowCommandAbi.FlowOrder.MODE.set(order, translation.mode());
+        FlowCommandAbi.FlowOrder.SOURCE.set(order, translation.source());
+        FlowCommandAbi.FlowOrder.SOURCE_PORT.set(order, translation.sourcePort());
+        FlowCommandAbi.FlowOrder.TUNNEL.set(order, translation.tunnel());
+        FlowCommandAbi.FlowOrder.FIRST_SEQUENCE.set(order, translation.firstSequence());
+        FlowCommandAbi.FlowOrder.PACKETS.set(order, FlowAbi.DIRECTION_FORWARD, totals.packetsToTarget());
+        FlowCommandAbi.FlowOrder.PACKETS.set(order, FlowAbi.DIRECTION_REPLY, totals.packetsToClient());
+        FlowCommandAbi.FlowOrder.BYTES.set(order, FlowAbi.DIRECTION_FORWARD, totals.bytesToTarget());
+        FlowCommandAbi.FlowOrder.BYTES.set(order, FlowAbi.DIRECTION_REPLY, totals.bytesToClient());
     }
 }

@@ -1,12 +1,12 @@
 package io.weir.dataplane.upgrade;
 
 import io.weir.dataplane.abi.FlowAbi;
+import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
-import io.weir.dataplane.abi.OrderAbi;
-import io.weir.dataplane.flows.FlowOrders;
+import io.weir.dataplane.flows.FlowCommands;
 import io.weir.dataplane.flows.FlowTable;
 import io.weir.dataplane.host.MapSets;
 import io.weir.dataplane.maps.BpfObjects;
@@ -92,7 +92,7 @@ final class Migration {
 
     private final Map<String, MapCopy> copies = new LinkedHashMap<>();
     private final List<String> left = new ArrayList<>();
-    private final FlowOrders orders;
+    private final FlowCommands orders;
     private final EarlierFlows flows;
     private final BpfMap table;
     private final boolean rests;
@@ -105,7 +105,7 @@ final class Migration {
      * @param objects the new programs
      * @param orders to them
      */
-    Migration(MapSets.Opened source, BpfObjects objects, FlowOrders orders) {
+    Migration(MapSets.Opened source, BpfObjects objects, FlowCommands orders) {
         Map<String, BpfMap> before = source.maps();
         this.orders = orders;
         this.table = objects.map(MapShape.FLOWS);
@@ -184,10 +184,10 @@ final class Migration {
 
     private void adopt(Predicate<EarlierFlow> wanted) {
         LongSupplier clock = clock();
-        FlowOrders.Batch<EarlierFlow> batch =
+        FlowCommands.Batch<EarlierFlow> batch =
                 orders.batch((flow, order) -> flow.write(order, flow.state(), clock.getAsLong()), (flow, result) -> {
-                    moved += result == OrderAbi.ORDER_DONE ? 1 : 0;
-                    lost += result == OrderAbi.ORDER_REFUSED && !flow.state().isHalfOpen() ? 1 : 0;
+                    moved += result == FlowCommandAbi.ORDER_DONE ? 1 : 0;
+                    lost += result == FlowCommandAbi.ORDER_REFUSED && !flow.state().isHalfOpen() ? 1 : 0;
                 });
         flows.each(flow -> {
             if (wanted.test(flow)) {
@@ -217,7 +217,7 @@ final class Migration {
             return;
         }
         LongSupplier clock = clock();
-        FlowOrders.Batch<EarlierFlow> batch =
+        FlowCommands.Batch<EarlierFlow> batch =
                 orders.batch((flow, order) -> flow.write(order, FlowState.CLOSING, clock.getAsLong()), (_, _) -> {});
         FlowTable.walkRecords(table, stored -> {
             long seen = stored.get(FlowAbi.Flow.SEEN);

@@ -4,7 +4,7 @@ import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.attach.Attachments;
-import io.weir.dataplane.flows.FlowOrders;
+import io.weir.dataplane.flows.FlowCommands;
 import io.weir.dataplane.flows.RouteMarks;
 import io.weir.dataplane.host.MapSets;
 import io.weir.dataplane.maps.BpfObjects;
@@ -101,12 +101,12 @@ public final class Takeover {
      * @return the programs' clock
      */
     Jiffies run(MapSets.Opened own, Set<String> adopted, List<MapSets.Opened> others) {
-        try (FlowOrders orders = new FlowOrders(objects)) {
+        try (FlowCommands orders = new FlowCommands(objects)) {
             return run(own, adopted, others, orders);
         }
     }
 
-    private Jiffies run(MapSets.Opened own, Set<String> adopted, List<MapSets.Opened> others, FlowOrders orders) {
+    private Jiffies run(MapSets.Opened own, Set<String> adopted, List<MapSets.Opened> others, FlowCommands orders) {
         boolean isNew = MapShape.ALL.stream().anyMatch(shape -> !adopted.contains(shape.name()));
         List<MapSets.Opened> sources = sources(own, others, isNew);
         if (isNew && !sources.isEmpty()) {
@@ -195,7 +195,7 @@ public final class Takeover {
     }
 
     /** Copies everything from the newest set, and from earlier ones only flows that are missing or further advanced there. */
-    private void copy(List<MapSets.Opened> sources, boolean isNew, Jiffies jiffies, FlowOrders orders) {
+    private void copy(List<MapSets.Opened> sources, boolean isNew, Jiffies jiffies, FlowCommands orders) {
         List<MapSets.Opened> flowsAlone = new ArrayList<>(sources);
         if (isNew && !sources.isEmpty()) {
             Migration whole = new Migration(flowsAlone.removeLast(), objects, orders);

@@ -9,11 +9,11 @@ import io.weir.model.ProxyTarget;
 import io.weir.policy.Candidate;
 import io.weir.policy.Cause;
 import io.weir.policy.Circuit;
-import io.weir.policy.Doubt;
 import io.weir.policy.Drain;
 import io.weir.policy.Exclusion;
 import io.weir.policy.HealthTrack;
 import io.weir.policy.Recovery;
+import io.weir.policy.UnhealthyOrigin;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,9 +34,9 @@ public record Adjustment(
         OptionalDouble halfOpenShare,
         int recoveryPercent,
         boolean keepsDatagrams,
-        Doubt doubt) {
+        UnhealthyOrigin doubt) {
 
-    public static final Adjustment NONE = new Adjustment(List.of(), OptionalDouble.empty(), 100, false, Doubt.NONE);
+    public static final Adjustment NONE = new Adjustment(List.of(), OptionalDouble.empty(), 100, false, UnhealthyOrigin.NONE);
 
     private static final Exclusion UNCHECKED = Exclusion.unhealthy("not checked yet");
 
@@ -44,7 +44,7 @@ public record Adjustment(
         exclusions = List.copyOf(exclusions);
     }
 
-    private static Adjustment of(Candidate candidate, boolean isDraining, Doubt doubt) {
+    private static Adjustment of(Candidate candidate, boolean isDraining, UnhealthyOrigin doubt) {
         return new Adjustment(
                 candidate.exclusions(),
                 candidate.halfOpenShare(),
@@ -58,7 +58,7 @@ public record Adjustment(
         return exclusions.stream()
                 .map(Exclusion::cause)
                 .anyMatch(cause ->
-                        cause == Cause.ADMINISTRATIVELY_DOWN || cause == Cause.UNHEALTHY && doubt == Doubt.NONE);
+                        cause == Cause.ADMINISTRATIVELY_DOWN || cause == Cause.UNHEALTHY && doubt == UnhealthyOrigin.NONE);
     }
 
     public Candidate applied(Candidate candidate) {
@@ -86,10 +86,10 @@ public record Adjustment(
         for (ProxyTarget target : adjusted) {
             CircuitBreaker breaker = breakers.get(target.proxy());
             if (breaker != null) {
-                Doubt doubt = conditions.forced().containsKey(target) ? Doubt.NONE : checks.doubt(target);
+                UnhealthyOrigin doubt = conditions.forced().containsKey(target) ? UnhealthyOrigin.NONE : checks.doubt(target);
                 Candidate candidate = candidate(target, conditions, checks, breaker, desired, now);
                 Adjustment adjustment = of(
-                        doubt == Doubt.UNCHECKED ? candidate.excluded(UNCHECKED) : candidate,
+                        doubt == UnhealthyOrigin.UNCHECKED ? candidate.excluded(UNCHECKED) : candidate,
                         conditions.drains().get(target) instanceof Drain.Draining,
                         doubt);
                 if (!adjustment.equals(NONE)) {

@@ -3,9 +3,9 @@ package io.weir.engine.facts;
 import io.weir.engine.HealthStatus;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
-import io.weir.policy.Doubt;
 import io.weir.policy.HealthTrack.Status;
 import io.weir.policy.SharedFact;
+import io.weir.policy.UnhealthyOrigin;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -66,12 +66,12 @@ public record CheckResults(
                 Optional.ofNullable(reports.get(target)).map(Report::peerName).orElse(peer.name()));
     }
 
-    Doubt doubt(ProxyTarget target) {
+    UnhealthyOrigin doubt(ProxyTarget target) {
         Report report = reports.get(target);
         if (report != null && report.awaitsCheck) {
-            return is(target, Status.HEALTHY) ? Doubt.REPORTED : Doubt.NONE;
+            return is(target, Status.HEALTHY) ? UnhealthyOrigin.REPORTED : UnhealthyOrigin.NONE;
         }
-        return is(target, Status.UNKNOWN) && (report == null || !report.fact.byHand()) ? Doubt.UNCHECKED : Doubt.NONE;
+        return is(target, Status.UNKNOWN) && (report == null || !report.fact.byHand()) ? UnhealthyOrigin.UNCHECKED : UnhealthyOrigin.NONE;
     }
 
     /** This node's own result; UNKNOWN without one. */

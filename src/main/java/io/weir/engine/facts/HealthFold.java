@@ -8,8 +8,8 @@ import io.weir.model.HealthCheck;
 import io.weir.model.NodeId;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
-import io.weir.policy.Doubt;
 import io.weir.policy.HealthTrack.Status;
+import io.weir.policy.UnhealthyOrigin;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -141,8 +141,8 @@ final class HealthFold {
     }
 
     /** A target whose reported failure this node refutes was never down, and gets all of its weight back at once. */
-    private static boolean isDown(Optional<HealthStatus> health, Doubt doubt) {
-        return doubt == Doubt.NONE
+    private static boolean isDown(Optional<HealthStatus> health, UnhealthyOrigin doubt) {
+        return doubt == UnhealthyOrigin.NONE
                 && health.filter(known -> known.status() == Status.UNHEALTHY).isPresent();
     }
 }

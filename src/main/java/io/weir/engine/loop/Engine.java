@@ -10,7 +10,7 @@ import io.weir.engine.facts.Event.Fact;
 import io.weir.engine.facts.State;
 import io.weir.engine.image.ActiveFlows;
 import io.weir.engine.image.Dataplane;
-import io.weir.engine.image.Tallies;
+import io.weir.engine.image.TargetCounters;
 import io.weir.model.Feed;
 import io.weir.model.Subscription;
 import java.time.Duration;
@@ -47,19 +47,19 @@ public final class Engine implements AutoCloseable {
     /**
      * @param clock milliseconds that never go back
      */
-    public Engine(Dataplane dataplane, ActiveFlows activeFlows, Tallies tallies, LongSupplier clock, Outbox outbox) {
+    public Engine(Dataplane dataplane, ActiveFlows activeFlows, TargetCounters tallies, LongSupplier clock, Outbox outbox) {
         this.reconciliation = new Reconciliation(
-                dataplane, activeFlows, tallies, new Outlet(published, notices, routes), new PeerMail(outbox));
+                dataplane, activeFlows, tallies, new SnapshotPublisher(published, notices, routes), new PeerUpdates(outbox));
         this.clock = clock;
     }
 
     /** Without peers, with the system's monotonic clock. */
-    public Engine(Dataplane dataplane, ActiveFlows activeFlows, Tallies tallies) {
+    public Engine(Dataplane dataplane, ActiveFlows activeFlows, TargetCounters tallies) {
         this(dataplane, activeFlows, tallies, Outbox.NONE);
     }
 
     /** With the system's monotonic clock. */
-    public Engine(Dataplane dataplane, ActiveFlows activeFlows, Tallies tallies, Outbox outbox) {
+    public Engine(Dataplane dataplane, ActiveFlows activeFlows, TargetCounters tallies, Outbox outbox) {
         this(dataplane, activeFlows, tallies, () -> System.nanoTime() / 1_000_000, outbox);
     }
 

@@ -7,7 +7,7 @@ import io.weir.engine.image.Image;
 import io.weir.engine.image.Image.Hook;
 import io.weir.engine.image.ImageDiff;
 import io.weir.engine.image.Write;
-import io.weir.engine.plan.Publication;
+import io.weir.engine.plan.SnapshotBuilder;
 import io.weir.model.Desired;
 import io.weir.model.Proxy;
 import java.util.ArrayList;
@@ -194,7 +194,7 @@ final class Installer {
     }
 
     /** The results of the hooks, for the snapshot. */
-    Publication.HookOutcome outcome() {
+    SnapshotBuilder.HookOutcome outcome() {
         Map<String, Dataplane.Attachment> said = dataplane.attachments();
         Map<String, Dataplane.Attachment> attached = new HashMap<>();
         installed.ifPresent(image -> image.hooks()
@@ -202,6 +202,6 @@ final class Installer {
                         name, said.getOrDefault(name, new Dataplane.Attachment(hook.mode(), "as configured")))));
         Map<String, String> failures = new HashMap<>();
         hookFailures.forEach((name, failure) -> failures.put(name, failure.message()));
-        return new Publication.HookOutcome(attached, failures);
+        return new SnapshotBuilder.HookOutcome(attached, failures);
     }
 }

@@ -6,7 +6,7 @@ import io.weir.engine.facts.Adjustment;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.State;
 import io.weir.engine.image.ActiveFlows;
-import io.weir.engine.image.Tallies;
+import io.weir.engine.image.TargetCounters;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.ProxyTarget;
@@ -25,7 +25,7 @@ final class PeriodicCounts {
     /** A circuit needs counts at least every second. */
     private static final long CIRCUITS_EVERY_MS = 500;
 
-    private final Tallies tallies;
+    private final TargetCounters tallies;
     private final ActiveFlows activeFlows;
     private long circuitsAt = Long.MIN_VALUE;
     private long drainsAt = Long.MIN_VALUE;
@@ -45,7 +45,7 @@ final class PeriodicCounts {
         static final Numbers NONE = new Numbers(Map.of(), Map.of());
     }
 
-    PeriodicCounts(Tallies tallies, ActiveFlows activeFlows) {
+    PeriodicCounts(TargetCounters tallies, ActiveFlows activeFlows) {
         this.tallies = tallies;
         this.activeFlows = activeFlows;
     }

@@ -6,18 +6,18 @@ import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Event.Command;
 import io.weir.engine.facts.Event.Fact;
 import io.weir.engine.facts.Failovers;
-import io.weir.engine.facts.Fold;
 import io.weir.engine.facts.State;
+import io.weir.engine.facts.StateFold;
 import io.weir.engine.image.ActiveFlows;
 import io.weir.engine.image.Dataplane;
-import io.weir.engine.image.Tallies;
+import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Mailbox.Letter;
-import io.weir.engine.plan.Derivation;
-import io.weir.engine.plan.Derive;
 import io.weir.engine.plan.Hooks;
+import io.weir.engine.plan.ImagePlan;
+import io.weir.engine.plan.ImagePlanner;
 import io.weir.engine.plan.Installed;
-import io.weir.engine.plan.Publication;
-import io.weir.engine.plan.Quarantine;
+import io.weir.engine.plan.ReuseDelay;
+import io.weir.engine.plan.SnapshotBuilder;
 import io.weir.model.ProxyTarget;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -47,12 +47,12 @@ final class Reconciliation {
     private final ActiveFlows activeFlows;
     private final PeriodicCounts counts;
     private final RetirementChecks retirementChecks;
-    private final Outlet outlet;
-    private final PeerMail mail;
+    private final SnapshotPublisher outlet;
+    private final PeerUpdates mail;
 
     private State state = State.UNKNOWN;
     private volatile State published = State.UNKNOWN;
-    private Optional<Derivation> derivation = Optional.empty();
+    private Optional<ImagePlan> derivation = Optional.empty();
     private Backoff backoff = Backoff.NONE;
     /** Whether the data path must still be told. */
     private boolean networkChanged;
@@ -63,7 +63,7 @@ final class Reconciliation {
     private long refusals;
     private Optional<String> lastError = Optional.empty();
 
-    Reconciliation(Dataplane dataplane, ActiveFlows activeFlows, Tallies tallies, Outlet outlet, PeerMail mail) {
+    Reconciliation(Dataplane dataplane, ActiveFlows activeFlows, TargetCounters tallies, SnapshotPublisher outlet, PeerUpdates mail) {
         this.installer = new Installer(dataplane);
         this.activeFlows = activeFlows;
         this.counts = new PeriodicCounts(tallies, activeFlows);
@@ -127,14 +127,14 @@ final class Reconciliation {
         mail.begin(state.conditions());
         for (Fact fact : facts) {
             if (fact instanceof Event.ExternalFact) {
-                state = Fold.fold(
+                state = StateFold.fold(
                         state, fact instanceof Event.PeerNews news ? news.counting(connections(news)) : fact, now);
             }
         }
         mail.begin(state.conditions());
         for (Fact fact : facts) {
             if (!(fact instanceof Event.ExternalFact)) {
-                state = Fold.fold(state, fact, now);
+                state = StateFold.fold(state, fact, now);
                 mail.folded(fact);
                 networkChanged |= fact instanceof Event.NetworkChanged;
             }
@@ -190,7 +190,7 @@ final class Reconciliation {
         try {
             if (isDue) {
                 Optional<Event.Counted> counted = counts.due(state, numbers(), now);
-                state = counted.map(event -> Fold.fold(state, event, now)).orElse(state);
+                state = counted.map(event -> StateFold.fold(state, event, now)).orElse(state);
                 counted.ifPresent(mail::folded);
             }
         } catch (DataplaneException unreadable) {
@@ -201,7 +201,7 @@ final class Reconciliation {
 
     private PeriodicCounts.Numbers numbers() {
         return derivation
-                .map(Derivation::ids)
+                .map(ImagePlan::ids)
                 .map(ids -> new PeriodicCounts.Numbers(ids.targets().endpoints(), ids.proxies()))
                 .orElse(PeriodicCounts.Numbers.NONE);
     }
@@ -294,7 +294,7 @@ final class Reconciliation {
         List<Letter> folded = new ArrayList<>();
         for (Letter letter : letters) {
             try {
-                State changed = Fold.fold(next, counted(letter.command()), now);
+                State changed = StateFold.fold(next, counted(letter.command()), now);
                 installer.requireServable(next.desired(), changed.desired());
                 next = changed;
                 folded.add(letter);
@@ -331,13 +331,13 @@ final class Reconciliation {
     private void derive(State wanted, Installed installed, long now) {
         State next = wanted.at(now);
         if (next.isComplete()) {
-            Derivation before = derivation.orElseGet(
-                    () -> Derivation.recovered(installed.image(), activeFlows.highestProxy(), now));
-            Derivation planned = Derive.derive(next, before, installed, now);
+            ImagePlan before = derivation.orElseGet(
+                    () -> ImagePlan.recovered(installed.image(), activeFlows.highestProxy(), now));
+            ImagePlan planned = ImagePlanner.derive(next, before, installed, now);
             State settled = Failovers.settled(next, planned.statuses(), now);
             if (settled != next) {
                 next = settled.at(now);
-                planned = Derive.derive(next, before, installed, now);
+                planned = ImagePlanner.derive(next, before, installed, now);
             }
             derivation = Optional.of(planned);
         }
@@ -374,7 +374,7 @@ final class Reconciliation {
         nextIdleCheck = now + IDLE_CHECK_MS;
         Set<Integer> idle = new HashSet<>();
         try {
-            for (int index : Quarantine.waiting(
+            for (int index : ReuseDelay.waiting(
                     derivation.get().ids(), state.desired().get().settings(), now)) {
                 if (activeFlows.flowsOn(index) <= 0) {
                     idle.add(index);
@@ -407,7 +407,7 @@ final class Reconciliation {
         boolean synchronised =
                 derivation.isPresent() && installer.holds(derivation.get().image());
         Snapshot base = derivation.isPresent()
-                ? Publication.of(state, derivation.get(), installer.outcome(), last)
+                ? SnapshotBuilder.of(state, derivation.get(), installer.outcome(), last)
                 : Snapshot.NONE;
         outlet.publish(
                 new Snapshot(

@@ -56,7 +56,7 @@ final class GroupNumbers {
         before.freed().forEach((number, since) -> {
             if (inMaps.contains(number)) {
                 freed.put(number, now);
-            } else if (Quarantine.isOver(since, Quarantine.IN_FLIGHT_MS, now)) {
+            } else if (ReuseDelay.isOver(since, ReuseDelay.IN_FLIGHT_MS, now)) {
                 taken.clear(number);
             } else {
                 freed.put(number, since);

@@ -13,10 +13,10 @@ import io.weir.model.ProxyTarget;
 import io.weir.model.Target;
 import io.weir.policy.Backups;
 import io.weir.policy.Candidate;
-import io.weir.policy.Doubt;
 import io.weir.policy.Exclusion;
+import io.weir.policy.RoundRobinTable;
 import io.weir.policy.TableSize;
-import io.weir.policy.Turns;
+import io.weir.policy.UnhealthyOrigin;
 import io.weir.policy.Weights;
 import io.weir.policy.Weights.Effective;
 import java.util.ArrayList;
@@ -65,7 +65,7 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
     /** What {@link Backups} and {@link Weights} need of one address of a target. */
     private record Place(Target target, Optional<Endpoint> endpoint, Adjustment adjustment, Backups.Member member) {}
 
-    static GroupPlan of(Group group, Proxy proxy, Weighing weighing, TableOrder order, State state) {
+    static GroupPlan of(Group group, Proxy proxy, WeightInputs weighing, TableOrder order, State state) {
         Optional<Family> vipFamily = proxy.listen().family().filter(_ -> proxy.hasTunnel());
         Set<Endpoint> tunnelled = new HashSet<>();
         Function<Endpoint, Family> clientFamily = target -> tunnelled.contains(target)
@@ -91,7 +91,7 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
                         target,
                         Optional.empty(),
                         Adjustment.NONE,
-                        new Backups.Member(unresolved, Doubt.NONE, isBackup, position)));
+                        new Backups.Member(unresolved, UnhealthyOrigin.NONE, isBackup, position)));
             }
             for (Endpoint endpoint : endpoints) {
                 Adjustment adjustment = adjustment(proxy.name(), endpoint, state);
@@ -120,7 +120,7 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
     }
 
     /** A drained target keeps its stored clients after the drain has ended: FTP's data proxy empties long before its control proxy. */
-    private static boolean keepsClients(Place place, Weighing weighing) {
+    private static boolean keepsClients(Place place, WeightInputs weighing) {
         List<Exclusion> exclusions = place.member().candidate().exclusions();
         return place.adjustment().keepsDatagrams()
                 || weighing.storesClients()
@@ -130,7 +130,7 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
 
     /** Weights are shared among the targets for each family of clients. A target without an address yet may serve either. */
     private static Effective[] effective(
-            List<Place> places, Function<Endpoint, Family> clientFamily, Weighing weighing) {
+            List<Place> places, Function<Endpoint, Family> clientFamily, WeightInputs weighing) {
         Effective[] effective = new Effective[places.size()];
         for (Family family : Family.values()) {
             int[] members = IntStream.range(0, effective.length)
@@ -138,7 +138,7 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
                     .toArray();
             List<Backups.Member> all =
                     Arrays.stream(members).mapToObj(i -> places.get(i).member()).toList();
-            List<Candidate> group = Doubt.readmitted(
+            List<Candidate> group = UnhealthyOrigin.readmitted(
                     weighing.backups().applied(all),
                     all.stream().map(Backups.Member::doubt).toList(),
                     weighing.whenNoTarget());
@@ -197,7 +197,7 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
         }
         List<Integer> sizes = members.isEmpty() ? List.of() : TableSize.choices(Arrays.copyOf(configured, different));
         if (order == TableOrder.IN_TURNS && !members.isEmpty()) {
-            sizes = Turns.sizes(members.stream().mapToInt(Member::weight).toArray(), sizes);
+            sizes = RoundRobinTable.sizes(members.stream().mapToInt(Member::weight).toArray(), sizes);
         }
         return new TableDemand(List.copyOf(members), sizes, order);
     }

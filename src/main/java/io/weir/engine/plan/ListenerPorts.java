@@ -34,7 +34,7 @@ final class ListenerPorts {
         this.before = previous.listenerPorts();
         this.ports = before.edit();
         this.installed = installed;
-        this.lasting = Quarantine.targetMs(desired.settings());
+        this.lasting = ReuseDelay.targetMs(desired.settings());
         this.now = now;
         for (Proxy proxy : desired.proxies()) {
             inUse.addAll(proxy.listen().ports());
@@ -64,7 +64,7 @@ final class ListenerPorts {
             if (!inUse.contains(port) && !idles) {
                 put(port, new ListenerPort(known.bits(), known.targets(), now));
             } else if (!inUse.contains(port)
-                    && Quarantine.isOver(known.idleSince(), lasting, now)
+                    && ReuseDelay.isOver(known.idleSince(), lasting, now)
                     && installed.idleTargets().containsAll(known.targets())) {
                 ports.remove(port);
                 changed.set(port.first(), port.last() + 1);

@@ -26,7 +26,7 @@ final class ProxyNumbers {
 
     /** @param holding reused parts, which keep their numbers */
     static Map<String, Integer> assign(
-            State state, Map<Proxy, ProxyPart> holding, Derivation previous, Installed installed) {
+            State state, Map<Proxy, ProxyPart> holding, ImagePlan previous, Installed installed) {
         List<Proxy> proxies = state.desired().orElseThrow().proxies();
         Map<String, Integer> numbers = new HashMap<>();
         Set<Integer> claimed = new HashSet<>();

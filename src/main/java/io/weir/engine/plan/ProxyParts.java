@@ -104,7 +104,7 @@ final class ProxyParts {
         private final int number;
         private final Optional<ProxyPart> before;
         private final List<ServiceKey> listeners;
-        private final Weighing weighing;
+        private final WeightInputs weighing;
 
         /** Whether the effective weights may be others although nothing else has changed. */
         private final boolean weighsAnew;
@@ -121,9 +121,9 @@ final class ProxyParts {
             this.number = number;
             this.before = before;
             Settings settings = state.desired().orElseThrow().settings();
-            this.weighing = Weighing.of(proxy, settings);
+            this.weighing = WeightInputs.of(proxy, settings);
             this.weighsAnew = before.filter(
-                            last -> !Weighing.of(last.proxy(), settings).equals(weighing))
+                            last -> !WeightInputs.of(last.proxy(), settings).equals(weighing))
                     .isPresent();
             this.listeners = ProxyNumbers.serviceKeys(proxy, state);
         }
@@ -150,7 +150,7 @@ final class ProxyParts {
                     named,
                     hasHosts,
                     limits(defaultGroup, made, named),
-                    Publication.proxy(proxy, number, defaultGroup, made, named));
+                    SnapshotBuilder.proxy(proxy, number, defaultGroup, made, named));
             proxies.added().add(part);
             return part;
         }
@@ -282,7 +282,7 @@ final class ProxyParts {
                 int[] indices = claim(plan);
                 GroupKind kind = served ? new GroupKind(tables.of(plan.v4()), tables.of(plan.v6())) : NO_TABLES;
                 GroupPart part =
-                        new GroupPart(group, persistent, plan, indices, kind, Publication.targets(plan, this::index));
+                        new GroupPart(group, persistent, plan, indices, kind, SnapshotBuilder.targets(plan, this::index));
                 groups.added().add(part);
                 return part;
             } catch (RefusedException noRoom) {

@@ -19,7 +19,7 @@ public record ReplyPaths(Optional<Map<Endpoint, String>> paths, Map<String, Inte
     static final ReplyPaths UNKNOWN = new ReplyPaths(Optional.empty(), Map.of());
 
     /** @param changed indices with changed endpoints */
-    static ReplyPaths of(State state, Derivation previous, Ids ids, Set<Integer> changed) {
+    static ReplyPaths of(State state, ImagePlan previous, Ids ids, Set<Integer> changed) {
         if (state.paths().isEmpty()) {
             return UNKNOWN;
         }

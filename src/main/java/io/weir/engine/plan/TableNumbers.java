@@ -12,7 +12,7 @@ import io.weir.engine.plan.Ids.TableKey;
 import io.weir.engine.plan.Ids.TableUse;
 import io.weir.model.Endpoint;
 import io.weir.policy.Maglev;
-import io.weir.policy.Turns;
+import io.weir.policy.RoundRobinTable;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -54,7 +54,7 @@ final class TableNumbers {
         before.freed().forEach((slice, since) -> {
             if (installed.contains(slice)) {
                 freed.put(slice, now);
-            } else if (Quarantine.isOver(since, Quarantine.IN_FLIGHT_MS, now)) {
+            } else if (ReuseDelay.isOver(since, ReuseDelay.IN_FLIGHT_MS, now)) {
                 space.release(slice);
             } else {
                 freed.put(slice, since);
@@ -129,7 +129,7 @@ final class TableNumbers {
         int[] positions = switch (order) {
             case BY_ENDPOINT -> Maglev.slots(Maglev.names(endpoints), weights, size);
             case BY_HOST -> Maglev.slots(Maglev.hosts(endpoints), weights, size);
-            case IN_TURNS -> Turns.slots(weights, size);
+            case IN_TURNS -> RoundRobinTable.slots(weights, size);
         };
         int[] targets = members.stream().map(Member::endpoint).mapToInt(indices).toArray();
         for (int slot = 0; slot < positions.length; slot++) {
@@ -163,7 +163,7 @@ final class TableNumbers {
         }
     }
 
-    /** Frees unused tables. Their slices are reused after {@link Quarantine#IN_FLIGHT_MS}. */
+    /** Frees unused tables. Their slices are reused after {@link ReuseDelay#IN_FLIGHT_MS}. */
     Ids.Tables settled() {
         for (Slice slice : touched) {
             TableUse use = uses.get(slice);

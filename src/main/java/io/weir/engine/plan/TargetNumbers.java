@@ -112,7 +112,7 @@ final class TargetNumbers {
         for (int index : idle) {
             Endpoint endpoint = endpoints.get(index);
             TargetId target = endpoint == null ? null : targets.get(endpoint);
-            if (endpoint != null && target != null && Quarantine.isOver(target.idleSince(), lasting, now)) {
+            if (endpoint != null && target != null && ReuseDelay.isOver(target.idleSince(), lasting, now)) {
                 targets.remove(endpoint);
                 endpoints.remove(index);
                 count(endpoint.port(), target.portBits(), 0);

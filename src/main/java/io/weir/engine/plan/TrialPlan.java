@@ -54,7 +54,7 @@ public final class TrialPlan {
                 .with(desired);
         Image empty = Image.empty(new Image.Parameters(desired.settings().timeouts(), false, false, 0));
         try {
-            Derive.derive(state, Derivation.recovered(empty, 0, 0), Installed.unused(empty), 0);
+            ImagePlanner.derive(state, ImagePlan.recovered(empty, 0, 0), Installed.unused(empty), 0);
             return Optional.empty();
         } catch (RefusedException noRoom) {
             return Optional.of(String.valueOf(noRoom.getMessage()));

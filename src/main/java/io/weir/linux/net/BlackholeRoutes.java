@@ -29,9 +29,9 @@ public final class BlackholeRoutes {
     }
 
     /** In all tables. */
-    public List<Routes.Route> all() {
-        List<Routes.Route> found = new ArrayList<>();
-        Routes.forEach(route -> {
+    public List<KernelRoutes.Route> all() {
+        List<KernelRoutes.Route> found = new ArrayList<>();
+        KernelRoutes.forEach(route -> {
             if (route.protocol() == PROTOCOL && route.priority() == metric) {
                 found.add(route);
             }

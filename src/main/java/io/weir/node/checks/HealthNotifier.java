@@ -9,8 +9,8 @@ import io.weir.model.Endpoint;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
 import io.weir.model.ProxyTarget;
-import io.weir.policy.Doubt;
 import io.weir.policy.HealthTrack;
+import io.weir.policy.UnhealthyOrigin;
 import io.weir.probe.ProcessReaper;
 import io.weir.probe.Program;
 import java.io.IOException;
@@ -82,7 +82,7 @@ public final class HealthNotifier implements AutoCloseable {
     private void tell(Proxy proxy, ProxyTarget target, State state) throws InterruptedException {
         Adjustment adjustment = state.adjustments().getOrDefault(target, Adjustment.NONE);
         boolean isDown = adjustment.hasFailed();
-        if (adjustment.doubt() != Doubt.NONE || !(isDown ? down.add(target) : down.remove(target))) {
+        if (adjustment.doubt() != UnhealthyOrigin.NONE || !(isDown ? down.add(target) : down.remove(target))) {
             return;
         }
         String name = proxy.option(ProxyOption.NOTIFY).orElseThrow();

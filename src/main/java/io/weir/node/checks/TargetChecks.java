@@ -13,7 +13,7 @@ import io.weir.model.Settings;
 import io.weir.policy.HealthTrack;
 import io.weir.policy.SharedFact;
 import io.weir.probe.CheckResult;
-import io.weir.probe.Detours;
+import io.weir.probe.DsrCheckRouter;
 import io.weir.probe.HealthChecks;
 import io.weir.probe.HealthProber;
 import io.weir.probe.Probe;
@@ -61,7 +61,7 @@ final class TargetChecks implements AutoCloseable {
     /** Guarded by this. */
     private Consumer<Map<ProxyTarget, HealthCheck>> listener = _ -> {};
 
-    TargetChecks(Engine engine, Detours detours) {
+    TargetChecks(Engine engine, DsrCheckRouter detours) {
         this.engine = engine;
         this.checks = new HealthChecks(
                 detours,

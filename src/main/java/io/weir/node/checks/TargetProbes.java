@@ -15,8 +15,8 @@ import io.weir.model.ProxyTarget;
 import io.weir.model.Subscription;
 import io.weir.node.operations.Probes;
 import io.weir.probe.CheckResult;
-import io.weir.probe.Detours;
 import io.weir.probe.DnsResolver;
+import io.weir.probe.DsrCheckRouter;
 import io.weir.probe.HealthProber;
 import io.weir.probe.NameResolver;
 import io.weir.probe.NameStatus;
@@ -53,17 +53,17 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
 
     /** @param dnsCache the cache file for the last addresses of names, if there is one */
     public TargetProbes(Engine engine, NameResolver resolver, Optional<Path> dnsCache) {
-        this(engine, resolver, dnsCache, Detours.NONE);
+        this(engine, resolver, dnsCache, DsrCheckRouter.NONE);
     }
 
-    private TargetProbes(Engine engine, NameResolver resolver, Optional<Path> dnsCache, Detours detours) {
+    private TargetProbes(Engine engine, NameResolver resolver, Optional<Path> dnsCache, DsrCheckRouter detours) {
         this.engine = engine;
         this.updatedFor = engine.state().checks();
         this.checks = new TargetChecks(engine, detours);
         this.names = new NameLookups(engine, resolver, dnsCache);
     }
 
-    public static TargetProbes over(Engine engine, ControlPlane settings, Detours detours) {
+    public static TargetProbes over(Engine engine, ControlPlane settings, DsrCheckRouter detours) {
         return new TargetProbes(engine, new DnsResolver(), settings.dnsCache(), detours);
     }
 

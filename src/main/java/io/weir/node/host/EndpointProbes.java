@@ -2,7 +2,7 @@
 package io.weir.node.host;
 
 import io.weir.linux.KernelException;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.RawSocket;
 import io.weir.model.Flow;
 import io.weir.model.Subscription;
@@ -57,7 +57,7 @@ public final class EndpointProbes implements AutoCloseable {
                         request.source(),
                         new Flow.Peer(target.address(), target.port()),
                         target.zone()
-                                .map(zone -> Interfaces.index(zone).orElse(0))
+                                .map(zone -> NetworkInterfaces.index(zone).orElse(0))
                                 .orElse(0),
                         request.isDeleted() ? TcpSegment.SYN : TcpSegment.ACK));
         send(request.vip(), request.client(), 0, TcpSegment.SYN | TcpSegment.ACK);

@@ -1,8 +1,8 @@
 package io.weir.node.host;
 
 import io.weir.linux.KernelException;
-import io.weir.linux.net.Interfaces;
 import io.weir.linux.net.NetfilterChains;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
@@ -51,7 +51,7 @@ public final class ExposedTargets {
      * @param firewall empty if nft has not told the rules
      */
     static ExposedTargets behind(Optional<Firewall> firewall) {
-        Predicate<String> interfaces = name -> Interfaces.index(name).isPresent();
+        Predicate<String> interfaces = name -> NetworkInterfaces.index(name).isPresent();
         if (!LEGACY.stream().allMatch(ExposedTargets::isEmpty)) {
             return new ExposedTargets(_ -> false, "", interfaces);
         }

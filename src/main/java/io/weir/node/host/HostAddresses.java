@@ -1,6 +1,6 @@
 package io.weir.node.host;
 
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.NetworkLink;
 import io.weir.linux.net.OwnAddresses;
 import io.weir.model.Cidr;
@@ -40,7 +40,7 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
     /** The names of the interfaces that have neighbours, by their indices. */
     static Map<Integer, String> ethernetLinks() {
         return NetworkLink.all().stream()
-                .filter(link -> link.hardwareType() == Interfaces.ARPHRD_ETHER && !link.isKind("dummy"))
+                .filter(link -> link.hardwareType() == NetworkInterfaces.ARPHRD_ETHER && !link.isKind("dummy"))
                 .collect(Collectors.toMap(NetworkLink::index, NetworkLink::name, (_, later) -> later));
     }
 

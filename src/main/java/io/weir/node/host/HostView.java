@@ -1,6 +1,6 @@
 package io.weir.node.host;
 
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.OwnAddresses;
 import io.weir.linux.net.RoutingTable;
 import io.weir.model.Cidr;
@@ -35,7 +35,7 @@ public interface HostView {
         return new HostView() {
             @Override
             public Map<String, Integer> interfaces() {
-                return Interfaces.all();
+                return NetworkInterfaces.all();
             }
 
             @Override
@@ -54,7 +54,7 @@ public interface HostView {
                 try (RoutingTable table = new RoutingTable()) {
                     for (Endpoint target : targets) {
                         table.interfaceTo(target.address().bytes()).stream()
-                                .mapToObj(Interfaces::name)
+                                .mapToObj(NetworkInterfaces::name)
                                 .forEach(name -> name.ifPresent(found -> paths.put(target, found)));
                     }
                 }

@@ -1,9 +1,9 @@
 package io.weir.node.host;
 
 import io.weir.dataplane.host.NextHopNeighbours;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.KernelRoutes;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.NetworkLink;
-import io.weir.linux.net.Routes;
 import io.weir.model.Endpoint;
 import java.nio.file.Path;
 import java.util.Set;
@@ -69,10 +69,10 @@ public final class NextHopWatch implements AutoCloseable {
 
     private void look() {
         try {
-            NextHops hops = new NextHops(targets, Interfaces.all());
-            Routes.forEach(hops::add);
+            NextHops hops = new NextHops(targets, NetworkInterfaces.all());
+            KernelRoutes.forEach(hops::add);
             Set<Integer> links = NetworkLink.all().stream()
-                    .filter(link -> link.isUp() && link.hardwareType() == Interfaces.ARPHRD_ETHER)
+                    .filter(link -> link.isUp() && link.hardwareType() == NetworkInterfaces.ARPHRD_ETHER)
                     .map(NetworkLink::index)
                     .collect(Collectors.toSet());
             neighbours.keep(hops.all().stream()

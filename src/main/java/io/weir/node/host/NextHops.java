@@ -1,8 +1,8 @@
 package io.weir.node.host;
 
 import io.weir.dataplane.host.NextHop;
-import io.weir.linux.net.Routes.Hop;
-import io.weir.linux.net.Routes.Route;
+import io.weir.linux.net.KernelRoutes.Hop;
+import io.weir.linux.net.KernelRoutes.Route;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;

@@ -1,6 +1,6 @@
 package io.weir.node.host;
 
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.NetworkLink;
 import io.weir.linux.net.OwnAddresses;
 import io.weir.model.Cidr;
@@ -65,7 +65,7 @@ public final class Obstacles {
             IpAddress address = IpAddress.ofBytes(own.address());
             Cidr network = new Cidr(address, own.prefixLength());
             Set<String> lower = below.getOrDefault(own.interfaceIndex(), Set.of());
-            Interfaces.name(own.interfaceIndex()).ifPresent(name -> held.add(new Held(name, address, network, lower)));
+            NetworkInterfaces.name(own.interfaceIndex()).ifPresent(name -> held.add(new Held(name, address, network, lower)));
         }
         return new Obstacles(Firewall.ofThisHost(), held, Obstacles::sysctl);
     }

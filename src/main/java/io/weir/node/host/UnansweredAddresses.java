@@ -1,7 +1,7 @@
 package io.weir.node.host;
 
-import io.weir.linux.net.Interfaces;
 import io.weir.linux.net.Neighbours;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.IpAddress;
 import java.util.HashMap;
 import java.util.Map;
@@ -23,7 +23,7 @@ public final class UnansweredAddresses {
         addresses.stream()
                 .filter(address -> !host.has(address))
                 .forEach(address -> host.linkOf(address)
-                        .ifPresent(name -> Interfaces.index(name).ifPresent(index -> links.put(address, index))));
+                        .ifPresent(name -> NetworkInterfaces.index(name).ifPresent(index -> links.put(address, index))));
         Set<IpAddress> unanswered = new TreeSet<>();
         if (links.isEmpty()) {
             return unanswered;

@@ -20,7 +20,7 @@ import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.Snapshot.RouteStatus;
 import io.weir.engine.Snapshot.SniRouteStatus;
 import io.weir.engine.facts.Event;
-import io.weir.engine.facts.Fold;
+import io.weir.engine.facts.StateFold;
 import io.weir.engine.loop.Engine;
 import io.weir.model.ControlPlane.Rate;
 import io.weir.model.ControlPlane.RateLimits;
@@ -110,7 +110,7 @@ public final class EngineOperations implements Operations {
     }
 
     private Desired outcome(Event.NamesResolved names, Event.Command command) {
-        return Fold.fold(Fold.fold(engine.state(), names, engine.now()), command, engine.now())
+        return StateFold.fold(StateFold.fold(engine.state(), names, engine.now()), command, engine.now())
                 .desired()
                 .orElseThrow();
     }

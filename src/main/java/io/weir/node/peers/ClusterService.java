@@ -182,7 +182,7 @@ public final class ClusterService implements AutoCloseable {
 
     /** Why the peers in service could not carry all of this node's connections on; empty if they could. */
     public Optional<String> unheld() {
-        PeerStandings peers = askPeers();
+        PeerReadiness peers = askPeers();
         return peers.inService().stream()
                 .flatMap(peer -> unheld(peer).stream())
                 .findFirst()
@@ -193,8 +193,8 @@ public final class ClusterService implements AutoCloseable {
                                                 + " lacks some of this node's connections: it needs the same targets, and room in :max-connections"));
     }
 
-    private PeerStandings askPeers() {
-        return PeerStandings.ask(
+    private PeerReadiness askPeers() {
+        return PeerReadiness.ask(
                 membership, settings.bindAddress(), new LinkSecurity(keys, settings.requireForwardSecrecy()));
     }
 

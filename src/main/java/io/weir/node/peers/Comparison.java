@@ -3,7 +3,7 @@ package io.weir.node.peers;
 
 import io.weir.cluster.ConfigLinks;
 import io.weir.cluster.revision.ConfigFrame;
-import io.weir.cluster.revision.Fingerprint;
+import io.weir.cluster.revision.TextFingerprint;
 import io.weir.config.ServedText;
 import io.weir.model.Change;
 import io.weir.model.Desired;
@@ -46,7 +46,7 @@ final class Comparison implements AutoCloseable {
         heard.keySet().retainAll(peers);
         Desired present = configuration.get();
         if (!peers.isEmpty() && !described.equals(Optional.of(present))) {
-            fingerprint = Fingerprint.of(text(present));
+            fingerprint = TextFingerprint.of(text(present));
             described = Optional.of(present);
         }
         peers.forEach(peer -> links.send(
@@ -54,7 +54,7 @@ final class Comparison implements AutoCloseable {
     }
 
     private static Stream<String> text(Desired desired) {
-        return ServedText.of(desired, secret -> Fingerprint.of(Stream.of(secret)));
+        return ServedText.of(desired, secret -> TextFingerprint.of(Stream.of(secret)));
     }
 
     private String text() {

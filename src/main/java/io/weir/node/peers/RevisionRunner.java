@@ -72,7 +72,7 @@ final class RevisionRunner implements Runner {
     private void record(Revision revision, Desired desired) {
         Map<Path, Prefixes> unstored = StoredList.usedBy(desired);
         unstored.keySet().removeAll(StoredList.in(revision.text(), "").keySet());
-        KeptLists.of(desired.settings().pinPath()).write(unstored.values());
+        StoredClientLists.of(desired.settings().pinPath()).write(unstored.values());
         Set<String> hosts = hosts(desired);
         hosts.retainAll(optionalHosts);
         optionalHosts = unresolved.apply(hosts);

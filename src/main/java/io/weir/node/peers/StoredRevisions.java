@@ -83,10 +83,10 @@ public record StoredRevisions(
      */
     public static StoredRevisions of(Desired own, Optional<Path> file) {
         Path pinPath = own.settings().pinPath();
-        return of(own, file, directory(pinPath), record(pinPath), KeptLists.of(pinPath));
+        return of(own, file, directory(pinPath), record(pinPath), StoredClientLists.of(pinPath));
     }
 
-    static StoredRevisions of(Desired own, Optional<Path> file, Path directory, RunRecord record, KeptLists kept) {
+    static StoredRevisions of(Desired own, Optional<Path> file, Path directory, RunRecord record, StoredClientLists kept) {
         Optional<Path> lists =
                 file.map(path -> path.toAbsolutePath().normalize().getParent());
         try {

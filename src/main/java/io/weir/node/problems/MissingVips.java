@@ -9,7 +9,7 @@ import io.weir.model.Settings;
 import io.weir.node.host.HostAddresses;
 import io.weir.node.host.HostListeners;
 import io.weir.node.host.UnansweredAddresses;
-import io.weir.node.problems.VipHoldings.Holding;
+import io.weir.node.problems.VipOwnerRecord.Holding;
 import io.weir.policy.VipRole;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +36,7 @@ public final class MissingVips {
 
     private final BooleanSupplier speaksVrrp;
     private final BiFunction<Set<IpAddress>, HostAddresses, Set<IpAddress>> unanswered;
-    private final VipHoldings stored;
+    private final VipOwnerRecord stored;
     private final Map<IpAddress, Holding> held;
 
     /** Stays set, because keepalived takes its addresses away when it stops. */
@@ -51,7 +51,7 @@ public final class MissingVips {
     public MissingVips(
             BooleanSupplier speaksVrrp,
             BiFunction<Set<IpAddress>, HostAddresses, Set<IpAddress>> unanswered,
-            VipHoldings stored) {
+            VipOwnerRecord stored) {
         this.speaksVrrp = speaksVrrp;
         this.unanswered = unanswered;
         this.stored = stored;

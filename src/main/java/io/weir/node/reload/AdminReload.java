@@ -1,7 +1,7 @@
 package io.weir.node.reload;
 
+import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
-import io.weir.admin.Refusal;
 import io.weir.config.ConfigException;
 import io.weir.config.ConfigParts;
 import io.weir.config.FilePaths;
@@ -51,14 +51,14 @@ public record AdminReload(Reload reload, ConfigSource source) implements Managed
         } catch (ConfigException refused) {
             throw FileCodec.refusal(refused);
         } catch (DataplaneException refused) {
-            throw new Refusal(
+            throw new HttpError(
                     503,
                     "dataplane",
                     "the kernel refused, what ran before goes on: " + refused.getMessage(),
                     List.of(),
                     Map.of("Retry-After", "1"));
         } catch (IllegalStateException refused) {
-            throw new Refusal(409, "not-possible", String.valueOf(refused.getMessage()), List.of(), Map.of());
+            throw new HttpError(409, "not-possible", String.valueOf(refused.getMessage()), List.of(), Map.of());
         }
     }
 }

@@ -1,7 +1,7 @@
 package io.weir.node.reload;
 
 import io.weir.admin.ConfigCodec;
-import io.weir.admin.Refusal;
+import io.weir.admin.HttpError;
 import io.weir.config.ConfigError;
 import io.weir.config.ConfigException;
 import io.weir.config.ConfigParts;
@@ -101,9 +101,9 @@ public final class FileCodec implements ConfigCodec {
     }
 
     /** Includes the line numbers if the configuration came from a file. */
-    public static Refusal refusal(ConfigException refused) {
-        return Refusal.invalid(refused.errors().stream()
-                .map(error -> new Refusal.Detail(
+    public static HttpError refusal(ConfigException refused) {
+        return HttpError.invalid(refused.errors().stream()
+                .map(error -> new HttpError.Detail(
                         error.path(),
                         refused.fileName().isEmpty()
                                 ? JsonWording.of(error.message())

@@ -7,7 +7,7 @@ import io.weir.config.StoredList;
 import io.weir.config.keys.PrefixFiles;
 import io.weir.model.Prefixes;
 import io.weir.model.Settings;
-import io.weir.node.peers.KeptLists;
+import io.weir.node.peers.StoredClientLists;
 import io.weir.node.peers.StoredRevisions;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,11 +54,11 @@ public record NodeFile(ConfigFile content, List<String> listWarnings) {
 
     /** @throws ConfigException with all errors */
     public static NodeFile atStart(Path file) {
-        return atStart(file, KeptLists::of);
+        return atStart(file, StoredClientLists::of);
     }
 
     /** @param copies finds the saved lists for a pin path */
-    static NodeFile atStart(Path file, Function<Path, KeptLists> copies) {
+    static NodeFile atStart(Path file, Function<Path, StoredClientLists> copies) {
         ConfigFile read;
         try {
             read = read(file);

@@ -1,6 +1,6 @@
 package io.weir.node.reload;
 
-import io.weir.linux.Signals;
+import io.weir.linux.ProcessSignals;
 import io.weir.node.host.PinLock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -42,7 +42,7 @@ public final class ReloadSignal {
         Path file = ReloadRecord.of(pinPath);
         // A reload with a higher number starts after this line, so it reads the present file.
         long before = number(file);
-        Signals.hangUp(node.get().pid());
+        ProcessSignals.hangUp(node.get().pid());
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (System.nanoTime() < deadline) {
             Optional<ReloadRecord.Entry> entry = ReloadRecord.read(file)

@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.weir.admin.Rig;
 import io.weir.admin.routes.Route;
-import io.weir.admin.views.Json;
+import io.weir.admin.views.ApiJson;
 import io.weir.stats.Failure;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -343,7 +343,7 @@ class ContractTest {
     @ParameterizedTest
     @MethodSource("examples")
     void the_schema_of_configurations_takes_the_examples(Path file) {
-        JsonNode json = Json.node(new io.weir.node.reload.FileCodec().tree(io.weir.config.ConfigFile.load(file)));
+        JsonNode json = ApiJson.node(new io.weir.node.reload.FileCodec().tree(io.weir.config.ConfigFile.load(file)));
         ObjectNode schema = MAPPER.createObjectNode().put("$ref", "#/components/schemas/Configuration");
         contract.assertFits(schema, json, file.toString());
     }

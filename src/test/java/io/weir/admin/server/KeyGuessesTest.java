@@ -3,7 +3,7 @@ package io.weir.admin.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.admin.Rig;
-import io.weir.admin.server.Keys.Grant;
+import io.weir.admin.server.ApiKeys.Grant;
 import io.weir.model.IpAddress;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -17,7 +17,7 @@ class KeyGuessesTest {
     private static final Optional<Grant> RIGHT = Optional.of(Grant.FULL);
     private static final Optional<Grant> WAIT = Optional.empty();
 
-    private final Keys keys = Keys.of(Rig.settings(Optional.of(KEY)));
+    private final ApiKeys keys = ApiKeys.of(Rig.settings(Optional.of(KEY)));
     private final KeyGuesses guesses = new KeyGuesses();
     private long now;
 

@@ -7,9 +7,9 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpServer;
 import io.weir.admin.Rig;
+import io.weir.cli.CliJson;
 import io.weir.cli.ExitCode;
 import io.weir.cli.FakeCommandServices;
-import io.weir.cli.Json;
 import io.weir.cli.render.ConnectionPrinter;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
@@ -72,7 +72,7 @@ class ConnectionPrinterTest {
             printer.print(rows.subList(count / 2, count));
             printer.finish();
 
-            assertThat(text).hasToString(Json.write(rows.subList(0, count)) + "\n");
+            assertThat(text).hasToString(CliJson.write(rows.subList(0, count)) + "\n");
         }
     }
 

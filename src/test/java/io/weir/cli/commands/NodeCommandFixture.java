@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.admin.Rig;
+import io.weir.cli.CliJson;
 import io.weir.cli.ExitCode;
 import io.weir.cli.FakeCommandServices;
-import io.weir.cli.Json;
 import io.weir.config.ConfigFile;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
@@ -48,7 +48,7 @@ abstract class NodeCommandFixture {
 
     JsonNode json(String... arguments) throws IOException {
         assertThat(run(arguments)).as(err.toString()).isEqualTo(ExitCode.DONE);
-        return Json.read(out.toString().getBytes(StandardCharsets.UTF_8));
+        return CliJson.read(out.toString().getBytes(StandardCharsets.UTF_8));
     }
 
     void count() {

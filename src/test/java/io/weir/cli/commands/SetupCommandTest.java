@@ -7,7 +7,7 @@ import io.weir.cli.FakeCommandServices;
 import io.weir.cli.Finding;
 import io.weir.cli.setup.SetupFiles;
 import io.weir.config.setup.Setup;
-import io.weir.config.setup.Wish;
+import io.weir.config.setup.SetupRequest;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Mode;
@@ -188,7 +188,7 @@ class SetupCommandTest {
         Path keyring = Files.createDirectories(etc.resolve("weir")).resolve("keyring");
         Files.writeString(keyring, "key");
         Files.setPosixFilePermissions(keyring, PosixFilePermissions.fromString("rw-------"));
-        Wish wish = new Wish(
+        SetupRequest wish = new SetupRequest(
                 "web",
                 List.of(IpAddress.parse("192.0.2.80")),
                 List.of("80"),

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.cli.CliJson;
 import io.weir.cli.ExitCode;
-import io.weir.cli.Json;
 import io.weir.cli.render.Table;
 import io.weir.engine.DataplaneException;
 import io.weir.model.Endpoint;
@@ -103,7 +103,7 @@ class StatusCommandsTest extends NodeCommandFixture {
                 .hasSize(2);
         assertThat(run("top", "--json", "--interval", "0.1", "--sort", "target"))
                 .isEqualTo(ExitCode.DONE);
-        JsonNode frame = Json.read(out.toString().getBytes(StandardCharsets.UTF_8));
+        JsonNode frame = CliJson.read(out.toString().getBytes(StandardCharsets.UTF_8));
         assertThat(frame.path("targets").findValuesAsText("target-id"))
                 .containsExactly("10.0.0.1:8080", "10.0.0.2:8080", "10.0.0.3:8080");
         assertThat(frame.path("targets").get(0).path("active").asInt()).isEqualTo(12);

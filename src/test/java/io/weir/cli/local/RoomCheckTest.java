@@ -10,7 +10,7 @@ import io.weir.cli.doctor.Doctor;
 import io.weir.cli.setup.SetupHost;
 import io.weir.config.ConfigFile;
 import io.weir.engine.facts.Event;
-import io.weir.engine.image.Tallies;
+import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
 import io.weir.testing.MemoryDataplane;
 import java.io.IOException;
@@ -74,7 +74,7 @@ class RoomCheckTest {
                 .getFirst();
 
         assertThat(said).startsWith("proxy 'web', route for n").contains(why);
-        try (Engine engine = new Engine(new MemoryDataplane(), _ -> 0, Tallies.NONE).start()) {
+        try (Engine engine = new Engine(new MemoryDataplane(), _ -> 0, TargetCounters.NONE).start()) {
             engine.tell(new Event.LinksChanged(Map.of("elsewhere0", new Event.Link(2))));
             assertThatThrownBy(engine.submit(new Event.Apply(ConfigFile.load(file)))::join)
                     .hasRootCauseMessage(said);

@@ -3,7 +3,7 @@ package io.weir.cli.render;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.MissingNode;
-import io.weir.cli.Json;
+import io.weir.cli.CliJson;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -22,7 +22,7 @@ class TopFrameTest {
     private static TopFrame.Sample look(long seconds, String... rows) throws IOException {
         String json = "[" + String.join(",", rows) + "]";
         return new TopFrame.Sample(
-                seconds * 1_000_000_000, Json.read(json.getBytes(StandardCharsets.UTF_8)), MissingNode.getInstance());
+                seconds * 1_000_000_000, CliJson.read(json.getBytes(StandardCharsets.UTF_8)), MissingNode.getInstance());
     }
 
     private static String row(String proxy, String target, int opened, int active, int packets, int bytes) {
@@ -80,7 +80,7 @@ class TopFrameTest {
         return new TopFrame.Sample(
                 sample.nanos(),
                 sample.targets(),
-                Json.read(("{\"b\":" + unserved + "}").getBytes(StandardCharsets.UTF_8)));
+                CliJson.read(("{\"b\":" + unserved + "}").getBytes(StandardCharsets.UTF_8)));
     }
 
     @Test

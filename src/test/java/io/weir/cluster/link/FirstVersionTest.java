@@ -145,7 +145,7 @@ class FirstVersionTest {
         assertThat(session.peer()).isEqualTo(identity("caller", 3));
         assertThat(session.lacksForwardSecrecy()).isTrue();
         assertThat(session.reader().next(5).orElseThrow().content()).isEqualTo("flows".getBytes());
-        session.writer().write(SealedFrame.answer());
+        session.writer().write(EncryptedFrame.answer());
         assertThat(answer.toByteArray()).isEqualTo(recorded("toCaller"));
     }
 
@@ -157,11 +157,11 @@ class FirstVersionTest {
         Session session = Pair.get(calling);
         assertThat(session.peer()).isEqualTo(Pair.CALLED);
         assertThat(session.lacksForwardSecrecy()).isTrue();
-        session.writer().write(SealedFrame.data(new byte[] {7}));
+        session.writer().write(EncryptedFrame.data(new byte[] {7}));
         session.writer().flush();
         assertThat(called.receive(1)).containsExactly(7);
         called.send(3, new byte[0]);
-        assertThat(session.reader().next(0).orElseThrow().type()).isEqualTo(SealedFrame.Type.ANSWER);
+        assertThat(session.reader().next(0).orElseThrow().type()).isEqualTo(EncryptedFrame.Type.ANSWER);
     }
 
     private Session caller(boolean requireForwardSecrecy) throws IOException {

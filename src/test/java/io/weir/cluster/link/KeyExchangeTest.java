@@ -77,10 +77,10 @@ class KeyExchangeTest {
     }
 
     private static boolean opens(Transcript transcript, byte[] callers, int from) throws IOException {
-        Optional<Key> key = Optional.of(Pair.ONE.keys().getFirst());
+        Optional<ClusterKey> key = Optional.of(Pair.ONE.keys().getFirst());
         byte[] frames = Arrays.copyOfRange(callers, from, callers.length);
         try {
-            return new SealedFrameReader(
+            return new EncryptedFrameReader(
                             new ByteArrayInputStream(frames),
                             SessionKeys.of(key, transcript).byCaller())
                     .next(1024)
@@ -150,7 +150,7 @@ class KeyExchangeTest {
         byte[] nonce = Hello.of(LinkKind.CONTROL, Pair.ONE, random).nonce();
         nonce[nonce.length - 1] = Hello.NEWEST + 1;
         Hello later = new Hello(
-                LinkKind.CONTROL, nonce, Pair.ONE.keys().stream().map(Key::id).toList());
+                LinkKind.CONTROL, nonce, Pair.ONE.keys().stream().map(ClusterKey::id).toList());
         ByteArrayOutputStream answer = new ByteArrayOutputStream();
         HandshakeTest.refused(
                 LinkRefusal.TRUNCATED,

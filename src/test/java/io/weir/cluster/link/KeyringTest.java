@@ -31,7 +31,7 @@ class KeyringTest {
     @Test
     void keys_stand_one_a_line_in_either_notation_with_comments() throws IOException {
         Keyring keyring = Keyring.read(file("rw-r-----", "# since March\n\n" + OTHER + "  # seals\r\n" + HEX + "\n"));
-        assertThat(keyring.keys().stream().map(Key::id))
+        assertThat(keyring.keys().stream().map(ClusterKey::id))
                 .containsExactly(
                         Keyring.parse("", OTHER).keys().getFirst().id(),
                         Keyring.parse("", BASE64).keys().getFirst().id());

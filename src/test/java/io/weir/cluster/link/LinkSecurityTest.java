@@ -44,8 +44,8 @@ class LinkSecurityTest {
         return links;
     }
 
-    private static Callee address(Links links) throws IOException {
-        return Callee.at(new PeerAddress("127.0.0.1", links.port()));
+    private static DialTarget address(Links links) throws IOException {
+        return DialTarget.at(new PeerAddress("127.0.0.1", links.port()));
     }
 
     private static byte[] number(int i) {
@@ -96,7 +96,7 @@ class LinkSecurityTest {
         AtomicReference<String> why = new AtomicReference<>("");
         PeerAddress there = address(to).address();
         OutgoingLink right =
-                from.keep(Callee.node(new NodeId("listener"), there), LinkKind.FLOWS, new OutgoingLink.Listener() {
+                from.keep(DialTarget.node(new NodeId("listener"), there), LinkKind.FLOWS, new OutgoingLink.Listener() {
                     @Override
                     public void down() {
                         downs.incrementAndGet();
@@ -104,7 +104,7 @@ class LinkSecurityTest {
                 });
         Await.until("frames reach the member", () -> right.offer(number(1)) && !arrived.isEmpty());
         OutgoingLink wrong =
-                from.keep(Callee.node(new NodeId("other"), there), LinkKind.FLOWS, new OutgoingLink.Listener() {
+                from.keep(DialTarget.node(new NodeId("other"), there), LinkKind.FLOWS, new OutgoingLink.Listener() {
                     @Override
                     public void failed(String reason) {
                         why.set(reason);

@@ -57,8 +57,8 @@ class LinksTest {
         return node("127.0.0.1", "sender", keyring, (kind, peer, frame) -> {});
     }
 
-    private static Callee address(Links links) throws IOException {
-        return Callee.at(new PeerAddress("127.0.0.1", links.port()));
+    private static DialTarget address(Links links) throws IOException {
+        return DialTarget.at(new PeerAddress("127.0.0.1", links.port()));
     }
 
     private static byte[] number(int i) {
@@ -100,7 +100,7 @@ class LinksTest {
         try (ServerSocket called = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
             called.setSoTimeout(30_000);
             Links links = node("127.0.0.2", "one", Pair.ONE, (kind, peer, frame) -> {});
-            links.send(Callee.at(new PeerAddress("127.0.0.1", called.getLocalPort())), LinkKind.CONTROL, number(1));
+            links.send(DialTarget.at(new PeerAddress("127.0.0.1", called.getLocalPort())), LinkKind.CONTROL, number(1));
             try (Socket caller = called.accept()) {
                 assertThat(caller.getInetAddress()).isEqualTo(InetAddress.ofLiteral("127.0.0.2"));
             }
@@ -171,7 +171,7 @@ class LinksTest {
             arrived.add(frame);
         });
         Links from = sender(Pair.ONE);
-        Callee address = address(to);
+        DialTarget address = address(to);
         from.send(address, LinkKind.FACTS, new byte[0]);
         Await.until("it is counted", () -> to.refused(LinkRefusal.MALFORMED) == 1);
         Await.until("others arrive", () -> {
@@ -319,7 +319,7 @@ class LinksTest {
         try (Blackhole between = new Blackhole(to.port())) {
             OutgoingLink link = sender(Pair.ONE)
                     .keep(
-                            Callee.at(new PeerAddress("127.0.0.1", between.port())),
+                            DialTarget.at(new PeerAddress("127.0.0.1", between.port())),
                             LinkKind.FLOWS,
                             new OutgoingLink.Listener() {
                                 @Override

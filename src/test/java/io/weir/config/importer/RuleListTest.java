@@ -19,9 +19,9 @@ import org.junit.jupiter.api.Test;
 
 class RuleListTest {
 
-    private static final Listener LISTENER = new Listener(
+    private static final ImportedListener LISTENER = new ImportedListener(
             new Directive(new Line(Path.of("in"), 1), List.of("bind")),
-            Listener.ANY_V4,
+            ImportedListener.ANY_V4,
             PortRange.of(443),
             Protocol.TCP,
             "");

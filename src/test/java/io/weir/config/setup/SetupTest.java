@@ -67,8 +67,8 @@ class SetupTest {
         }
     }
 
-    private static Wish pair(List<String> vips, List<String> gateways) {
-        return new Wish(
+    private static SetupRequest pair(List<String> vips, List<String> gateways) {
+        return new SetupRequest(
                 "web",
                 vips.stream().map(IpAddress::parse).toList(),
                 List.of("443"),
@@ -83,8 +83,8 @@ class SetupTest {
                 Optional.empty());
     }
 
-    private static Wish single(Protocol protocol, List<String> ports, String vip, String... targets) {
-        return new Wish(
+    private static SetupRequest single(Protocol protocol, List<String> ports, String vip, String... targets) {
+        return new SetupRequest(
                 "web",
                 List.of(IpAddress.parse(vip)),
                 ports,
@@ -104,8 +104,8 @@ class SetupTest {
                 .runnable();
     }
 
-    private static Wish fullNatPair(String target, String... sources) {
-        return new Wish(
+    private static SetupRequest fullNatPair(String target, String... sources) {
+        return new SetupRequest(
                 "web",
                 List.of(IpAddress.parse("192.0.2.10")),
                 List.of("443"),
@@ -148,7 +148,7 @@ class SetupTest {
     @Test
     void direct_return_gets_a_tunnel_only_for_backends_behind_a_router_and_keeps_the_port() throws IOException {
         Function<String, Setup> to = target -> Setup.of(
-                new Wish(
+                new SetupRequest(
                         "web",
                         List.of(IpAddress.parse("192.0.2.10")),
                         List.of("443"),
@@ -178,7 +178,7 @@ class SetupTest {
 
     private static Setup routed(Mode mode, String vip, String router) {
         return Setup.of(
-                new Wish(
+                new SetupRequest(
                         "web",
                         List.of(IpAddress.parse(vip)),
                         List.of("443"),
@@ -190,7 +190,7 @@ class SetupTest {
                         false,
                         mode,
                         List.of(),
-                        Optional.of(new Wish.Peering(
+                        Optional.of(new SetupRequest.Peering(
                                 List.of(IpAddress.parse(router)),
                                 4_200_000_000L,
                                 Optional.of(65_000L),
@@ -352,9 +352,9 @@ class SetupTest {
                 .hasMessageContaining("name the peer's IPv6 address");
     }
 
-    private static Wish unicast(String vips, @Nullable String peer) {
-        Wish pair = pair(words(vips).toList(), List.of("10.0.0.254", "2001:db8:1::fe"));
-        return new Wish(
+    private static SetupRequest unicast(String vips, @Nullable String peer) {
+        SetupRequest pair = pair(words(vips).toList(), List.of("10.0.0.254", "2001:db8:1::fe"));
+        return new SetupRequest(
                 pair.name(),
                 pair.vips(),
                 pair.ports(),
@@ -383,8 +383,8 @@ class SetupTest {
                 .hasMessageContaining("IPv6");
     }
 
-    private static Wish wish(String vips, String ports, String targets, String peer, String gateways) {
-        return new Wish(
+    private static SetupRequest wish(String vips, String ports, String targets, String peer, String gateways) {
+        return new SetupRequest(
                 "web",
                 words(vips).map(IpAddress::parse).toList(),
                 words(ports).toList(),

@@ -35,7 +35,7 @@ class AbiCheckTest {
             TargetAbi.class,
             ServiceAbi.class,
             NodeAbi.class,
-            OrderAbi.class,
+            FlowCommandAbi.class,
             DiagnosisAbi.class);
 
     /** Constants of these classes that are not values of an enum. */

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.weir.dataplane.host.KernelVersion;
 import io.weir.dataplane.host.LinkName;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.NetworkLink;
 import io.weir.model.Settings.XdpMode;
 import java.util.Optional;
@@ -32,14 +32,14 @@ class ModeChoiceTest {
     })
     void the_mode_follows_the_setting_and_else_whether_there_is_a_card(
             XdpMode wanted, String kind, String bus, XdpMode mode) {
-        assertThat(ModeChoice.of(link(Interfaces.ARPHRD_ETHER, kind, bus), wanted, true)
+        assertThat(ModeChoice.of(link(NetworkInterfaces.ARPHRD_ETHER, kind, bus), wanted, true)
                         .mode())
                 .isEqualTo(mode);
     }
 
     @Test
     void the_loopback_interface_has_no_card() {
-        assertThat(ModeChoice.of(link(Interfaces.ARPHRD_LOOPBACK, "", ""), XdpMode.AUTO, false))
+        assertThat(ModeChoice.of(link(NetworkInterfaces.ARPHRD_LOOPBACK, "", ""), XdpMode.AUTO, false))
                 .satisfies(chosen -> assertThat(chosen.mode()).isEqualTo(XdpMode.TC))
                 .satisfies(chosen -> assertThat(chosen.why()).contains("no card of its own: loopback"));
     }
@@ -47,7 +47,7 @@ class ModeChoiceTest {
     /** The kernel lets no card that cannot run XDP join a bond that does. */
     @Test
     void a_bond_gets_xdp_when_it_has_members() {
-        NetworkLink bond = link(Interfaces.ARPHRD_ETHER, "bond", "");
+        NetworkLink bond = link(NetworkInterfaces.ARPHRD_ETHER, "bond", "");
         assertThat(ModeChoice.of(bond, XdpMode.AUTO, false).mode()).isEqualTo(XdpMode.TC);
         assertThat(ModeChoice.of(bond, XdpMode.AUTO, true).mode()).isEqualTo(XdpMode.NATIVE);
     }
@@ -64,7 +64,7 @@ class ModeChoiceTest {
     })
     void only_a_driver_of_a_card_shows_packets_as_a_wire_brings_them(
             XdpMode mode, String kind, String bus, String program) {
-        assertThat(ModeChoice.program(link(Interfaces.ARPHRD_ETHER, kind, bus), mode))
+        assertThat(ModeChoice.program(link(NetworkInterfaces.ARPHRD_ETHER, kind, bus), mode))
                 .isEqualTo(program);
     }
 

@@ -7,7 +7,7 @@ import static io.weir.dataplane.abi.NodeAbi.LINK_UNTAGS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.NodeAbi;
-import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.NetworkLink;
 import io.weir.linux.net.XdpFeatures;
 import java.util.List;
@@ -120,7 +120,7 @@ class HostLinksTest {
         return new NetworkLink(
                 index,
                 name,
-                Interfaces.ARPHRD_ETHER,
+                NetworkInterfaces.ARPHRD_ETHER,
                 kind.isEmpty() ? Optional.empty() : Optional.of(kind),
                 mac,
                 1500,

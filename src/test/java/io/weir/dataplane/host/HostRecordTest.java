@@ -70,7 +70,7 @@ class HostRecordTest {
     void interfaces_of_others_are_neither_removed_nor_taken_for_its_own() throws IOException {
         HostRecord record =
                 record("waiting-line\teth0\t", "interface\teth0\tsecond", "clsact\ta/b\t", "interface\teth1\t7");
-        assertThat(record.entries(WaitingInterfaces.KIND)).isEmpty();
+        assertThat(record.entries(DelayInterfaces.KIND)).isEmpty();
         assertThat(record.entries(HostRecord.CLSACT)).isEmpty();
         assertThat(record.entries(OwnedInterfaces.KIND))
                 .containsExactly(new HostRecord.Entry(OwnedInterfaces.KIND, "eth1", "7"));

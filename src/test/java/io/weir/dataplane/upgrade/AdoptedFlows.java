@@ -1,10 +1,10 @@
 package io.weir.dataplane.upgrade;
 
+import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.ObjectFiles;
-import io.weir.dataplane.abi.OrderAbi;
 import io.weir.dataplane.abi.Sizes;
-import io.weir.dataplane.flows.FlowOrders;
+import io.weir.dataplane.flows.FlowCommands;
 import io.weir.dataplane.host.MapSets;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.linux.bpf.BpfMap;
@@ -45,10 +45,10 @@ public final class AdoptedFlows {
     public static void put(Path set, List<EarlierFlow> flows) {
         Map<String, BpfMap> maps = MapSets.open(set);
         try (BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1), maps);
-                FlowOrders orders = new FlowOrders(objects)) {
-            FlowOrders.Batch<EarlierFlow> batch =
+                FlowCommands orders = new FlowCommands(objects)) {
+            FlowCommands.Batch<EarlierFlow> batch =
                     orders.batch((flow, order) -> flow.write(order, flow.state(), 0), (flow, result) -> {
-                        if (result != OrderAbi.ORDER_DONE) {
+                        if (result != FlowCommandAbi.ORDER_DONE) {
                             throw new AssertionError("the result for " + flow + " is " + result);
                         }
                     });

@@ -4,15 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.FlowAbi;
+import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.Layout;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ObjectFiles;
-import io.weir.dataplane.abi.OrderAbi;
 import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.abi.TargetAbi;
-import io.weir.dataplane.flows.FlowOrders;
+import io.weir.dataplane.flows.FlowCommands;
 import io.weir.dataplane.flows.FlowTable;
 import io.weir.dataplane.host.MapSets;
 import io.weir.dataplane.maps.BpfObjects;
@@ -115,7 +115,7 @@ class MigrationTest {
     @Test
     void a_table_that_stays_in_use_is_not_copied_into_itself() {
         try (BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1), Map.of());
-                FlowOrders orders = new FlowOrders(objects)) {
+                FlowCommands orders = new FlowCommands(objects)) {
             long now = orders.now();
             Jiffies jiffies = Jiffies.at(now, System.nanoTime());
             try (SettingsTable settings = new SettingsTable(objects.map(MapShape.SETTINGS))) {
@@ -138,7 +138,7 @@ class MigrationTest {
     }
 
     /** A connection whose SYN came at that time. */
-    private static void halfOpen(BpfObjects objects, FlowOrders orders, long seen) {
+    private static void halfOpen(BpfObjects objects, FlowCommands orders, long seen) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment target = TargetAbi.Target.LAYOUT.allocate(arena);
             TargetAbi.Target.FAMILY.set(target, Abi.FAMILY_V4);
@@ -164,10 +164,10 @@ class MigrationTest {
                 EarlierFlow.Translation.NONE);
         List<Integer> results = new ArrayList<>();
         long now = orders.now();
-        FlowOrders.Batch<EarlierFlow> batch = orders.batch(
+        FlowCommands.Batch<EarlierFlow> batch = orders.batch(
                 (about, order) -> about.write(order, about.state(), now), (about, result) -> results.add(result));
         batch.add(flow);
         batch.run();
-        assertThat(results).containsExactly(OrderAbi.ORDER_DONE);
+        assertThat(results).containsExactly(FlowCommandAbi.ORDER_DONE);
     }
 }

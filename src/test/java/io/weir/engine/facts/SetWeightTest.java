@@ -31,7 +31,7 @@ class SetWeightTest {
     @CsvSource({", , 7, 5, 5", "10.7.0.0/16, , 5, 7, 5", ", api.test, 5, 5, 7"})
     void a_weight_change_keeps_the_optional_targets_of_its_group(
             String source, String hostname, int defaultWeight, int sourceWeight, int sniWeight) {
-        State before = Fold.fold(State.UNKNOWN, new Event.Apply(desired(5, 5, 5)), 0);
+        State before = StateFold.fold(State.UNKNOWN, new Event.Apply(desired(5, 5, 5)), 0);
         Event change = new Event.SetWeight(
                 "web",
                 Optional.ofNullable(source).map(prefix -> new Source.Prefix(Cidr.parse(prefix))),
@@ -39,7 +39,7 @@ class SetWeightTest {
                 "10.0.0.1:443",
                 7);
 
-        Desired after = Fold.fold(before, change, 0).desired().orElseThrow();
+        Desired after = StateFold.fold(before, change, 0).desired().orElseThrow();
 
         assertThat(after.proxies().stream().flatMap(Proxy::requiredHosts)).isEmpty();
         assertThat(after).isEqualTo(desired(defaultWeight, sourceWeight, sniWeight));

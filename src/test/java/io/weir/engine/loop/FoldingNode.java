@@ -6,8 +6,8 @@ import io.weir.engine.facts.CheckResults;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Event.Command;
 import io.weir.engine.facts.Event.Fact;
-import io.weir.engine.facts.Fold;
 import io.weir.engine.facts.State;
+import io.weir.engine.facts.StateFold;
 import io.weir.model.Desired;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Circuit;
@@ -22,11 +22,11 @@ import java.util.Optional;
 public final class FoldingNode {
 
     private final Mailbox mailbox = new Mailbox();
-    private final PeerMail mail;
+    private final PeerUpdates mail;
     private State state = State.UNKNOWN;
 
     public FoldingNode(Outbox outbox) {
-        this.mail = new PeerMail(outbox);
+        this.mail = new PeerUpdates(outbox);
     }
 
     public void tell(Fact fact) {
@@ -42,7 +42,7 @@ public final class FoldingNode {
         List<Fact> facts = new ArrayList<>(mailbox.takeFacts());
         for (Fact fact : facts) {
             if (fact instanceof Event.PeerNews news) {
-                state = Fold.fold(state, news.counting(connections.orElse(Map.of())), now);
+                state = StateFold.fold(state, news.counting(connections.orElse(Map.of())), now);
             }
         }
         mail.begin(state.conditions());
@@ -61,7 +61,7 @@ public final class FoldingNode {
     }
 
     private void fold(Event event, long now) {
-        state = Fold.fold(state, event, now);
+        state = StateFold.fold(state, event, now);
         mail.folded(event);
     }
 
@@ -74,7 +74,7 @@ public final class FoldingNode {
     }
 
     public void restore(Event.Restored restored) {
-        state = Fold.fold(state, restored, 0);
+        state = StateFold.fold(state, restored, 0);
     }
 
     public CheckResults checks() {
@@ -82,7 +82,7 @@ public final class FoldingNode {
     }
 
     public void apply(Desired desired) {
-        state = Fold.fold(state, new Event.Apply(desired), 0);
+        state = StateFold.fold(state, new Event.Apply(desired), 0);
     }
 
     /** Whether the target gets new connections. */

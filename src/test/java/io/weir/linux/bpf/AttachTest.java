@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.weir.linux.NetworkNamespace;
-import io.weir.linux.net.Interfaces;
 import io.weir.linux.net.NetworkChanges;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.testing.Clang;
 import io.weir.testing.LabTest;
 import io.weir.testing.Namespaces;
@@ -50,7 +50,7 @@ class AttachTest {
         try (BpfProgram first = object.program("first").loaded();
                 BpfProgram second = object.program("second").loaded()) {
             inside(() -> {
-                int index = Interfaces.index("left").orElseThrow();
+                int index = NetworkInterfaces.index("left").orElseThrow();
                 try (BpfLink link = BpfLink.xdp(second, index, Xdp.Mode.NATIVE)) {
                     link.pin(pin);
                 }
@@ -85,7 +85,7 @@ class AttachTest {
     void generic_mode_is_told_from_native() throws Exception {
         try (BpfProgram second = object.program("second").loaded()) {
             inside(() -> {
-                int index = Interfaces.index("left").orElseThrow();
+                int index = NetworkInterfaces.index("left").orElseThrow();
                 try (BpfLink link = BpfLink.xdp(second, index, Xdp.Mode.GENERIC)) {
                     assertThat(Xdp.query(index).map(Xdp.Attached::mode)).contains(Xdp.Mode.GENERIC);
                     assertThat(link.info().interfaceIndex()).isEqualTo(index);
@@ -101,7 +101,7 @@ class AttachTest {
         assumeTrue(kernelIsAtLeast(6, 6), "lacks TCX, which kernels have from 6.6 on");
         try (BpfProgram marked = object.program("marked").loaded()) {
             inside(() -> {
-                int index = Interfaces.index("left").orElseThrow();
+                int index = NetworkInterfaces.index("left").orElseThrow();
                 try (BpfLink in = BpfLink.tcx(marked, index, TcDirection.INGRESS);
                         BpfLink out = BpfLink.tcx(marked, index, TcDirection.EGRESS)) {
                     assertThat(in.info().attachType()).isEqualTo(46);
@@ -117,7 +117,7 @@ class AttachTest {
     void a_filter_on_clsact_is_found_replaced_and_removed() throws Exception {
         try (BpfProgram marked = object.program("marked").loaded()) {
             inside(() -> {
-                int index = Interfaces.index("left").orElseThrow();
+                int index = NetworkInterfaces.index("left").orElseThrow();
                 TcFilter filter = new TcFilter(index, TcDirection.EGRESS, 77, 1);
                 assertThat(filter.query()).isEmpty();
                 assertThat(TcFilter.createClsact(index)).isTrue();
@@ -140,7 +140,7 @@ class AttachTest {
     void a_test_run_knows_the_interface_a_packet_came_from() throws Exception {
         try (BpfProgram first = object.program("first").loaded()) {
             inside(() -> {
-                int index = Interfaces.index("left").orElseThrow();
+                int index = NetworkInterfaces.index("left").orElseThrow();
                 assertThat(first.run(TestRun.xdp(new byte[64], index)).packet()).startsWith(index);
                 return null;
             });
@@ -150,12 +150,12 @@ class AttachTest {
     @Test
     void interfaces_are_those_of_the_namespace() throws Exception {
         inside(() -> {
-            assertThat(Interfaces.all()).containsOnlyKeys("lo", "left");
-            assertThat(Interfaces.name(Interfaces.index("left").orElseThrow())).contains("left");
-            assertThat(Interfaces.index("right")).isEmpty();
-            assertThat(Interfaces.name(4711)).isEmpty();
-            assertThat(Interfaces.driver("left")).contains("veth");
-            assertThat(Interfaces.driver("lo")).isEqualTo(Optional.empty());
+            assertThat(NetworkInterfaces.all()).containsOnlyKeys("lo", "left");
+            assertThat(NetworkInterfaces.name(NetworkInterfaces.index("left").orElseThrow())).contains("left");
+            assertThat(NetworkInterfaces.index("right")).isEmpty();
+            assertThat(NetworkInterfaces.name(4711)).isEmpty();
+            assertThat(NetworkInterfaces.driver("left")).contains("veth");
+            assertThat(NetworkInterfaces.driver("lo")).isEqualTo(Optional.empty());
             return null;
         });
     }

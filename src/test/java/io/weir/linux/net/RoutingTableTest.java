@@ -80,7 +80,7 @@ class RoutingTableTest {
     }
 
     private static int index(String name) throws Exception {
-        return inside(() -> Interfaces.index(name).orElseThrow());
+        return inside(() -> NetworkInterfaces.index(name).orElseThrow());
     }
 
     private static <T> T inside(java.util.concurrent.Callable<T> work) throws Exception {

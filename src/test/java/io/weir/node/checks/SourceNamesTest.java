@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.config.ConfigFile;
 import io.weir.engine.facts.Event;
-import io.weir.engine.image.Tallies;
+import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
 import io.weir.lab.Await;
 import io.weir.model.Cidr;
@@ -54,7 +54,7 @@ class SourceNamesTest {
 
     /** Starts and stops a node with these DNS records. Returns the prefixes of its route. */
     private static List<Cidr> run(Path cache, Map<String, List<String>> records) {
-        try (Engine engine = new Engine(new MemoryDataplane(), _ -> 0, Tallies.NONE).start();
+        try (Engine engine = new Engine(new MemoryDataplane(), _ -> 0, TargetCounters.NONE).start();
                 TargetProbes probes = new TargetProbes(
                         engine, host -> answer(records.getOrDefault(host, List.of())), Optional.of(cache))) {
             engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));

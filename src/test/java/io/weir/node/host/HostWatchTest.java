@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.weir.engine.DataplaneException;
-import io.weir.engine.image.Tallies;
+import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
 import io.weir.linux.NetworkNamespace;
 import io.weir.model.Endpoint;
@@ -39,7 +39,7 @@ class HostWatchTest {
     private final AtomicInteger refusals = new AtomicInteger();
     private final MemoryDataplane dataplane = new MemoryDataplane();
     private final FakeHostView view = new FakeHostView();
-    private final Engine engine = new Engine(dataplane, target -> 0, Tallies.NONE).start();
+    private final Engine engine = new Engine(dataplane, target -> 0, TargetCounters.NONE).start();
 
     @BeforeEach
     void prepare() {

@@ -10,7 +10,7 @@ import io.weir.api.Stats.ConnectionStats;
 import io.weir.api.Stats.TargetTraffic;
 import io.weir.config.ConfigFile;
 import io.weir.engine.facts.Event;
-import io.weir.engine.image.Tallies;
+import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
@@ -109,7 +109,7 @@ class ConnectionsTest {
     }
 
     private final FakeCounts counted = new FakeCounts();
-    private final Engine engine = new Engine(new MemoryDataplane(), index -> 0, Tallies.NONE).start();
+    private final Engine engine = new Engine(new MemoryDataplane(), index -> 0, TargetCounters.NONE).start();
     private final Operations operations = new EngineOperations(engine, name -> List.of(), () -> {});
     private final Connections connections = new TrackedConnections(flows, NAMES);
     private final Stats stats = new NodeStats(operations, statistics, connections, counted);

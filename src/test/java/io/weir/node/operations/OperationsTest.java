@@ -12,7 +12,7 @@ import io.weir.engine.RefusedException;
 import io.weir.engine.RefusedException.Reason;
 import io.weir.engine.Snapshot;
 import io.weir.engine.facts.Event;
-import io.weir.engine.image.Tallies;
+import io.weir.engine.image.TargetCounters;
 import io.weir.engine.image.Write;
 import io.weir.engine.loop.Engine;
 import io.weir.model.Cidr;
@@ -50,7 +50,7 @@ class OperationsTest {
 
     private final AtomicBoolean resolverAnswers = new AtomicBoolean(true);
     private final MemoryDataplane memory = MemoryDataplane.attachedTo("eth0");
-    private final Engine engine = new Engine(memory, index -> 0, Tallies.NONE);
+    private final Engine engine = new Engine(memory, index -> 0, TargetCounters.NONE);
     private final Operations loadBalancer = new EngineOperations(
             engine,
             name -> resolverAnswers.get() && name.equals("office.example")

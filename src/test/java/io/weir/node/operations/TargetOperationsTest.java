@@ -16,7 +16,7 @@ import io.weir.engine.RefusedException;
 import io.weir.engine.RefusedException.Reason;
 import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.engine.facts.Event;
-import io.weir.engine.image.Tallies;
+import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
@@ -43,7 +43,7 @@ class TargetOperationsTest {
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
     private final AtomicLong connections = new AtomicLong(3);
-    private final Engine engine = new Engine(new MemoryDataplane(), index -> connections.get(), Tallies.NONE);
+    private final Engine engine = new Engine(new MemoryDataplane(), index -> connections.get(), TargetCounters.NONE);
     private final Operations loadBalancer = new EngineOperations(engine, name -> List.of(), () -> {});
 
     @BeforeEach

@@ -41,7 +41,7 @@ class StoredRevisionsTest {
     private Path file;
     private Path list;
     private Path revisions;
-    private KeptLists kept;
+    private StoredClientLists kept;
     private RevisionFiles files;
     private String allowing;
 
@@ -51,7 +51,7 @@ class StoredRevisionsTest {
         allowing = "{" + proxies(":allow {:file \"" + list + "\"}") + "}";
         file = Files.writeString(directory.resolve("weir.edn"), "{" + proxies("") + " :settings {:revisions true}}");
         revisions = directory.resolve("revisions");
-        kept = new KeptLists(directory.resolve("lists"));
+        kept = new StoredClientLists(directory.resolve("lists"));
         StoredRevisions first = start(false);
         first.keep(first.desired());
         files = first.files();

@@ -40,7 +40,7 @@ class MissingVipsTest {
 
     private void start(boolean isResumed) {
         vips = new MissingVips(
-                () -> speaksVrrp, (_, _) -> unanswered, new VipHoldings(directory.resolve("held"), isResumed));
+                () -> speaksVrrp, (_, _) -> unanswered, new VipOwnerRecord(directory.resolve("held"), isResumed));
     }
 
     private List<String> look(Snapshot node, Map<String, VipRole> roles, HostAddresses host) {

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.weir.config.StoredList;
 import io.weir.model.Cidr;
 import io.weir.model.Prefixes;
-import io.weir.node.peers.KeptLists;
+import io.weir.node.peers.StoredClientLists;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,12 +26,12 @@ class NodeFileTest {
 
     private Path list;
     private Path file;
-    private KeptLists kept;
+    private StoredClientLists kept;
 
     @BeforeEach
     void write() throws IOException {
         list = directory.resolve("blocked.txt");
-        kept = new KeptLists(directory.resolve("lists"));
+        kept = new StoredClientLists(directory.resolve("lists"));
         file = Files.writeString(
                 directory.resolve("weir.edn"),
                 "{:proxies [{:name \"web\" :listen {:port 80} :default-target \"10.0.0.1:80\" :deny {:file \"" + list

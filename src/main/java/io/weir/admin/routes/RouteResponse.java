@@ -1,0 +1,40 @@
+package io.weir.admin.routes;
+
+import jakarta.servlet.http.HttpServletResponse;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The answer of a handler.
+ *
+ * @param body a view, or a {@link Stream}
+ * @param subject what the request was about, for the log, if its path does not say it
+ */
+public record RouteResponse(int status, Object body, Map<String, String> headers, Optional<String> subject) {
+
+    /** A streamed body, which ends when this method returns. */
+    @FunctionalInterface
+    public interface Stream {
+        void write(HttpServletResponse response);
+    }
+
+    public static RouteResponse ok(Object body) {
+        return new RouteResponse(200, body, Map.of(), Optional.empty());
+    }
+
+    RouteResponse about(String what) {
+        return new RouteResponse(status, body, headers, Optional.of(what));
+    }
+
+    /** @param location path of the created resource */
+    static RouteResponse created(Object body, String location) {
+        return new RouteResponse(201, body, Map.of("Location", location), Optional.of("created " + location));
+    }
+
+    /** The answer of an operation without a resource to show. */
+    record Done(boolean success, String message) {}
+
+    static RouteResponse done(String message) {
+        return ok(new Done(true, message));
+    }
+}

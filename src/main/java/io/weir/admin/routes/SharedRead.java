@@ -1,0 +1,50 @@
+package io.weir.admin.routes;
+
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Shares the result of an expensive read among many callers. The first caller after it has expired reads again; others wait for
+ * that read. So the rate of reads does not depend on the number of callers.
+ */
+final class SharedRead<T> {
+
+    private final Supplier<T> source;
+    private final long oldest;
+    private final LongSupplier clock;
+    private volatile Optional<Reading<T>> last = Optional.empty();
+
+    /** @param at when the read began */
+    private record Reading<T>(T value, long at) {}
+
+    /**
+     * @param oldest the longest age of a result
+     * @param clock nanoseconds
+     */
+    SharedRead(Supplier<T> source, Duration oldest, LongSupplier clock) {
+        this.source = source;
+        this.oldest = oldest.toNanos();
+        this.clock = clock;
+    }
+
+    T get() {
+        Optional<Reading<T>> known = fresh();
+        return known.isPresent() ? known.get().value() : read();
+    }
+
+    private synchronized T read() {
+        Reading<T> reading = fresh().orElseGet(() -> {
+            long begun = clock.getAsLong();
+            return new Reading<>(source.get(), begun);
+        });
+        last = Optional.of(reading);
+        return reading.value();
+    }
+
+    private Optional<Reading<T>> fresh() {
+        long now = clock.getAsLong();
+        return last.filter(reading -> now - reading.at() < oldest);
+    }
+}

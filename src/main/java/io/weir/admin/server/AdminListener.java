@@ -1,0 +1,167 @@
+package io.weir.admin.server;
+
+import io.javalin.Javalin;
+import io.javalin.compression.CompressionStrategy;
+import io.javalin.config.JavalinConfig;
+import io.weir.admin.HttpError;
+import io.weir.admin.routes.Request;
+import io.weir.admin.views.ApiJson;
+import io.weir.model.AdminApi;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Executors;
+import javax.net.ssl.SSLContext;
+import org.eclipse.jetty.http.UriCompliance;
+import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.HttpConnectionFactory;
+import org.eclipse.jetty.server.NetworkConnectionLimit;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.server.SecureRequestCustomizer;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
+
+/** The Jetty server of the API: connector, threads and limits. */
+final class AdminListener {
+
+    /** Threads for sockets. Each request has a thread of its own. */
+    private static final int THREADS = 6;
+
+    private static final int CONNECTIONS = 256;
+    private static final int HEADER_BYTES = 8 << 10;
+
+    /** The kernel's send buffer. It is small, so that an event reader that stops reading is noticed soon. */
+    private static final int SEND_BUFFER = 64 << 10;
+
+    private static final Duration IDLE = Duration.ofSeconds(30);
+    private static final Duration STOP = Duration.ofMillis(500);
+
+    /** The idle timeout when all connections are in use. */
+    private static final Duration IDLE_IN_A_CROWD = Duration.ofSeconds(1);
+
+    private final AdminApi settings;
+    private final Optional<SslContextFactory.Server> tls;
+    private volatile int port;
+
+    /** @throws IllegalStateException if a TLS file is invalid */
+    AdminListener(AdminApi settings) {
+        this.settings = settings;
+        this.tls = settings.tls().map(files -> {
+            SslContextFactory.Server factory = new SslContextFactory.Server();
+            factory.setSslContext(TlsFiles.context(files));
+            factory.setSniRequired(false);
+            return factory;
+        });
+    }
+
+    void configure(JavalinConfig config) {
+        config.startup.showJavalinBanner = false;
+        config.startup.showOldJavalinVersionWarning = false;
+        config.startup.startupWatcherEnabled = false;
+        config.http.compressionStrategy = CompressionStrategy.NONE;
+        config.http.maxRequestSize = Request.MAX_BODY;
+        QueuedThreadPool threads = new QueuedThreadPool(THREADS, 1, (int) IDLE.toMillis());
+        threads.setName("weir-admin");
+        threads.setDaemon(true);
+        // Not virtual threads: health checks run on those, and a long answer and thousands of checks would wait for
+        // each other.
+        threads.setVirtualThreadsExecutor(Executors.newCachedThreadPool(
+                Thread.ofPlatform().daemon().name("weir-admin-request").factory()));
+        config.jetty.threadPool = threads;
+        config.jetty.addConnector(this::connector);
+        config.jetty.modifyServletContextHandler(
+                context -> context.getServletHandler().setDecodeAmbiguousURIs(true));
+        config.jetty.modifyServer(server -> {
+            server.setStopTimeout(STOP.toMillis());
+            server.setErrorHandler(AdminListener::error);
+            NetworkConnectionLimit limit = new NetworkConnectionLimit(CONNECTIONS, server);
+            limit.setEndPointIdleTimeout(IDLE_IN_A_CROWD.toMillis());
+            server.addBean(limit);
+        });
+    }
+
+    private ServerConnector connector(Server server, HttpConfiguration http) {
+        http.setSendServerVersion(false);
+        http.setSendDateHeader(true);
+        http.setRequestHeaderSize(HEADER_BYTES);
+        if (tls.isPresent()) {
+            // Do not let Jetty answer 400 if the certificate does not match the requested name: the client checks that.
+            http.addCustomizer(new SecureRequestCustomizer(false));
+        }
+        // Jetty refuses these by default: encoded slashes (the source 10.0.0.0%2F8), encoded percent signs (the target
+        // [fe80::1%25eth0]:80), and brackets that are not encoded.
+        http.setUriCompliance(UriCompliance.DEFAULT.with(
+                "sources have slashes, zones have percent signs, IPv6 targets have brackets",
+                UriCompliance.Violation.AMBIGUOUS_PATH_SEPARATOR,
+                UriCompliance.Violation.AMBIGUOUS_PATH_ENCODING,
+                UriCompliance.Violation.ILLEGAL_PATH_CHARACTERS));
+        HttpConnectionFactory plain = new HttpConnectionFactory(http);
+        ServerConnector connector = tls.map(factory -> new ServerConnector(server, factory, plain))
+                .orElseGet(() -> new ServerConnector(server, 1, 1, plain));
+        connector.setHost(settings.bind().toString());
+        connector.setPort(settings.port());
+        connector.setAcceptedSendBufferSize(SEND_BUFFER);
+        connector.setIdleTimeout(IDLE.toMillis());
+        return connector;
+    }
+
+    /** Errors that Jetty reports before a route is called, in the format of the API and without Jetty's name. */
+    private static boolean error(org.eclipse.jetty.server.Request request, Response response, Callback callback) {
+        int status = response.getStatus();
+        HttpError refusal = new HttpError(
+                status,
+                "http-" + status,
+                "the request is no good HTTP; in a path, a % is written as %25 and a blank as %20",
+                List.of(),
+                Map.of());
+        response.getHeaders().put("Content-Type", "application/json");
+        response.getHeaders()
+                .put("Connection", "close"); // Jetty closes the connection, but does not send this header itself
+        Content.Sink.write(response, true, new String(ApiJson.bytes(refusal.view()), StandardCharsets.UTF_8), callback);
+        return true;
+    }
+
+    /** @throws IllegalStateException if the address cannot be bound */
+    void start(Javalin server) {
+        try {
+            server.start();
+            port = server.port();
+        } catch (RuntimeException refused) {
+            server.stop();
+            throw new IllegalStateException(
+                    "the admin API cannot listen on " + settings.bind().beforePort() + ":" + settings.port() + ": "
+                            + reason(refused) + "; set another :port or :bind under :admin-api",
+                    refused);
+        }
+    }
+
+    /** The system's message. */
+    private static String reason(Throwable refused) {
+        Throwable cause = refused;
+        while (cause.getCause() != null) {
+            cause = cause.getCause();
+        }
+        return String.valueOf(cause.getMessage());
+    }
+
+    String url() {
+        return (tls.isPresent() ? "https://" : "http://") + settings.bind().beforePort() + ":" + port;
+    }
+
+    /** Uses another certificate for new connections. */
+    void use(SSLContext context) {
+        tls.ifPresent(factory -> {
+            try {
+                factory.reload(changed -> changed.setSslContext(context));
+            } catch (Exception e) {
+                throw new IllegalStateException("the TLS certificate cannot be changed: " + e.getMessage(), e);
+            }
+        });
+    }
+}

@@ -1,0 +1,106 @@
+package io.weir.admin.server;
+
+import io.weir.model.AdminApi;
+import io.weir.model.KeyFile;
+import io.weir.model.UnusableFileException;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
+import java.util.Optional;
+
+/** The valid keys. A caller's key is compared with each of them in constant time, by digests of equal length. */
+final class ApiKeys {
+
+    private static final String ALLOWED = "a key is one line of at least 8 characters without blanks";
+
+    private final Optional<byte[]> full;
+    private final Optional<byte[]> readOnly;
+
+    enum Grant {
+        NONE,
+        READ,
+        FULL
+    }
+
+    private ApiKeys(Optional<String> full, Optional<String> readOnly) {
+        this.full = full.map(ApiKeys::digest);
+        this.readOnly = readOnly.map(ApiKeys::digest);
+    }
+
+    /**
+     * Reads the files.
+     *
+     * @throws IllegalStateException if a file is invalid, with its path and the reason
+     */
+    static ApiKeys of(AdminApi settings) {
+        Optional<String> full = settings.apiKey().or(() -> settings.apiKeyFile().map(ApiKeys::read));
+        Optional<String> readOnly = settings.readOnlyKeyFile().map(ApiKeys::read);
+        if (full.isPresent() && full.equals(readOnly)) {
+            throw new UnusableFileException("the read-only key "
+                    + settings.readOnlyKeyFile().orElseThrow() + " is the full key too: write another one");
+        }
+        return new ApiKeys(full, readOnly);
+    }
+
+    static String read(Path file) {
+        String what = "the key file " + KeyFile.name(file);
+        try {
+            if (Files.getPosixFilePermissions(file).contains(PosixFilePermission.OTHERS_READ)) {
+                throw new IllegalStateException(what + " can be read by everyone: chmod o= " + file);
+            }
+            String text = KeyFile.text(SecretFile.read(file));
+            if (!text.matches("[\\x21-\\x7e]{8,4096}")) {
+                throw new UnusableFileException(what + " holds no key: " + ALLOWED);
+            }
+            return text;
+        } catch (NoSuchFileException missing) { // no cause: it has the name
+            throw new IllegalStateException(what + " does not exist: create it, " + ALLOWED);
+        } catch (AccessDeniedException e) {
+            throw new IllegalStateException(what + " " + KeyFile.NOT_READABLE, e);
+        } catch (IOException e) {
+            throw new IllegalStateException(what + " cannot be read: " + e.getMessage(), e);
+        }
+    }
+
+    /** Whether no key is needed. */
+    boolean none() {
+        return full.isEmpty() && readOnly.isEmpty();
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof ApiKeys keys && isSame(full, keys.full) && isSame(readOnly, keys.readOnly);
+    }
+
+    private static boolean isSame(Optional<byte[]> one, Optional<byte[]> other) {
+        return MessageDigest.isEqual(one.orElse(new byte[0]), other.orElse(new byte[0]));
+    }
+
+    @Override
+    public int hashCode() {
+        return Arrays.hashCode(full.orElse(new byte[0]));
+    }
+
+    /** The rights of a caller with this key. */
+    Grant grant(String shown) {
+        byte[] digest = digest(shown);
+        boolean isFull = MessageDigest.isEqual(digest, full.orElse(new byte[0]));
+        boolean isReadOnly = MessageDigest.isEqual(digest, readOnly.orElse(new byte[0]));
+        return isFull ? Grant.FULL : isReadOnly ? Grant.READ : Grant.NONE;
+    }
+
+    static byte[] digest(String key) {
+        try {
+            return MessageDigest.getInstance("SHA-256").digest(key.getBytes(StandardCharsets.UTF_8));
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+}

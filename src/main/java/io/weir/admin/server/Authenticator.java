@@ -1,0 +1,204 @@
+package io.weir.admin.server;
+
+import io.weir.admin.HttpError;
+import io.weir.admin.RefusedCalls;
+import io.weir.admin.RefusedCalls.Reason;
+import io.weir.admin.routes.Route.Access;
+import io.weir.admin.server.ApiKeys.Grant;
+import io.weir.model.AdminApi;
+import io.weir.model.IpAddress;
+import io.weir.model.WebOrigin;
+import java.net.URI;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * Decides who may call the API. Without a key, only this host may: a loopback address alone does not ensure that, because with
+ * {@code route_localnet} neighbours reach it, too. Foreign web pages must not reach the API through the operator's browser either,
+ * neither from their own origin nor by a name that they point here (DNS rebinding).
+ */
+final class Authenticator {
+
+    private static final String ANY_ORIGIN = "*";
+
+    private final Predicate<IpAddress> isOwn;
+    private final RefusedCalls refused;
+    private final KeyGuesses guesses = new KeyGuesses();
+    private volatile Terms terms;
+
+    /** The rules for callers. */
+    record Terms(AdminApi settings, ApiKeys keys) {
+
+        /** @throws IllegalStateException if a key file is invalid */
+        static Terms of(AdminApi settings) {
+            return new Terms(settings, ApiKeys.of(settings));
+        }
+    }
+
+    /** @param isOwn whether an address belongs to this host */
+    Authenticator(Terms terms, Predicate<IpAddress> isOwn, RefusedCalls refused) {
+        this.terms = terms;
+        this.isOwn = isOwn;
+        this.refused = refused;
+    }
+
+    /**
+     * Applies to the next request.
+     *
+     * @return whether other keys are valid now
+     */
+    boolean use(Terms other) {
+        boolean areOthers = !other.keys().equals(terms.keys());
+        terms = other;
+        return areOthers;
+    }
+
+    private AdminApi settings() {
+        return terms.settings();
+    }
+
+    /**
+     * @param access what the request needs
+     * @return all that the caller may do
+     * @throws HttpError if that is not enough
+     */
+    Access admit(Access access, Caller caller) {
+        ApiKeys keys = terms.keys();
+        if (keys.none()) {
+            return admitWithoutKey(access, caller);
+        }
+        if (access == Access.ANYONE) {
+            return Access.ANYONE;
+        }
+        Grant grant = grant(keys, caller);
+        if (access == Access.WRITE && grant != Grant.FULL) {
+            throw refusal(Reason.READ_ONLY_KEY, caller, "read-only", "this key may only read; use the full one");
+        }
+        return grant == Grant.FULL ? Access.WRITE : Access.CLIENTS;
+    }
+
+    /** The rights by the caller's key, which are some. */
+    private Grant grant(ApiKeys keys, Caller caller) {
+        String key = caller.key()
+                .orElseThrow(() -> unauthorized(
+                        Reason.NO_KEY, caller, "show a key: X-API-Key: KEY, or Authorization: Bearer KEY"));
+        Grant grant = guesses.grant(caller.address(), key, keys, System.nanoTime())
+                // Users of this host must not be able to keep its operator away.
+                .or(() -> Optional.of(caller.address()).filter(isOwn).map(_ -> guesses.grantInTurn(key, keys)))
+                .orElseThrow(() -> {
+                    refused.add(Reason.TOO_MANY_WRONG_KEYS, caller.address());
+                    return new HttpError(
+                            429,
+                            "too-many-wrong-keys",
+                            "too many wrong keys came from " + caller.address()
+                                    + ": no key from there is looked at now; try again in some seconds, or on the node's"
+                                    + " host",
+                            List.of(),
+                            Map.of("Retry-After", "1"));
+                });
+        if (grant == Grant.NONE) {
+            throw unauthorized(Reason.WRONG_KEY, caller, "the key is not valid");
+        }
+        return grant;
+    }
+
+    private HttpError unauthorized(Reason reason, Caller caller, String message) {
+        refused.add(reason, caller.address());
+        return new HttpError(401, "unauthorized", message, List.of(), Map.of("WWW-Authenticate", "Bearer"));
+    }
+
+    private HttpError refusal(Reason reason, Caller caller, String code, String message) {
+        refused.add(reason, caller.address());
+        return new HttpError(403, code, message);
+    }
+
+    private Access admitWithoutKey(Access access, Caller caller) {
+        if (!isOwn.test(caller.address())) {
+            throw refusal(
+                    Reason.FOREIGN_ADDRESS,
+                    caller,
+                    "foreign-address",
+                    "without a key only callers on this host are answered, and " + caller.address()
+                            + " is another one; set an :api-key-file under :admin-api");
+        }
+        if (!isLocal(caller.header("Host").map(Authenticator::hostOf).orElse(""))) {
+            throw refusal(
+                    Reason.FOREIGN_HOST,
+                    caller,
+                    "foreign-host",
+                    "without a key only names of this host are answered, such as localhost; call it so, or set an :api-key");
+        }
+        Optional<String> foreign =
+                caller.header("Origin").filter(origin -> !isDashboard(origin, caller) && !isNamed(origin));
+        if (foreign.isEmpty()) {
+            return Access.WRITE;
+        }
+        boolean mayRead = isAllowed(foreign.get());
+        if (mayRead && access.compareTo(Access.READ) <= 0) {
+            return Access.READ;
+        }
+        throw refusal(
+                Reason.FOREIGN_ORIGIN,
+                caller,
+                "foreign-origin",
+                mayRead
+                        ? "without a key, pages of any origin may not make changes or see clients; name the page's origin in"
+                                + " :allowed-origins, or set an :api-key"
+                        : "pages of other origins may not call; name theirs in :allowed-origins");
+    }
+
+    private boolean isLocal(String host) {
+        if (host.equals("localhost") || host.endsWith(".localhost")) {
+            return true;
+        }
+        try {
+            IpAddress address = IpAddress.parse(host);
+            return address.isLoopback() || address.equals(settings().bind());
+        } catch (IllegalArgumentException noAddress) {
+            return false;
+        }
+    }
+
+    /** Whether a page of this origin may read answers, by the settings. */
+    boolean isAllowed(String origin) {
+        return isNamed(origin) || origins().contains(ANY_ORIGIN);
+    }
+
+    /** Whether a page of this origin may make changes, with a key if there is one. */
+    boolean mayChange(String origin) {
+        return isNamed(origin)
+                || origins().contains(ANY_ORIGIN) && !terms.keys().none();
+    }
+
+    private boolean isNamed(String origin) {
+        return !origin.equals(ANY_ORIGIN)
+                && origins().stream()
+                        .map(named -> WebOrigin.canonical(named).orElse(named))
+                        .anyMatch(origin::equalsIgnoreCase);
+    }
+
+    private List<String> origins() {
+        return settings().allowedOrigins().orElse(List.of());
+    }
+
+    /** Whether it is the origin of the dashboard. */
+    private boolean isDashboard(String origin, Caller caller) {
+        String scheme = settings().tls().isPresent() ? "https" : "http";
+        return caller.header("Host")
+                .filter(host -> origin.equalsIgnoreCase(scheme + "://" + host))
+                .isPresent();
+    }
+
+    /** Without the port and the brackets. */
+    private static String hostOf(String header) {
+        try {
+            String host = URI.create("http://" + header).getHost();
+            return host == null ? "" : host.replaceAll("[\\[\\]]", "").toLowerCase(Locale.ROOT);
+        } catch (IllegalArgumentException malformed) {
+            return "";
+        }
+    }
+}

@@ -1,0 +1,145 @@
+package io.weir.admin.server;
+
+import io.javalin.http.Context;
+import io.javalin.http.Header;
+import io.weir.admin.HttpError;
+import io.weir.admin.RefusedCalls;
+import io.weir.admin.RefusedCalls.Reason;
+import io.weir.admin.routes.Request;
+import io.weir.admin.routes.Route;
+import io.weir.admin.routes.Route.Access;
+import io.weir.admin.routes.RouteTable;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** The checks of every request before its route is called: keys, origins, and methods. */
+final class RequestFilter {
+
+    private static final String ADMITTED = "route-admitted";
+
+    private static final Set<String> READING = Set.of("GET", "HEAD", "OPTIONS");
+
+    private static final int REQUESTS_PER_SECOND = 5_000;
+
+    /** Seconds for which a browser may cache the answer to a preflight request. */
+    private static final int PREFLIGHT_AGE = 600;
+
+    private final RequestRate rate = new RequestRate(REQUESTS_PER_SECOND, REQUESTS_PER_SECOND, System.nanoTime());
+
+    /** For callers without a key, so that they cannot use up the rate of the others. */
+    private final RequestRate strangersRate =
+            new RequestRate(REQUESTS_PER_SECOND, REQUESTS_PER_SECOND, System.nanoTime());
+
+    private final RouteTable table;
+    private final Dashboard dashboard;
+    private final Authenticator callers;
+    private final RefusedCalls refused;
+
+    RequestFilter(RouteTable table, Dashboard dashboard, Authenticator callers, RefusedCalls refused) {
+        this.refused = refused;
+        this.table = table;
+        this.dashboard = dashboard;
+        this.callers = callers;
+    }
+
+    /** @throws HttpError if the request is refused */
+    void pass(Context context) {
+        Caller caller = Caller.of(context);
+        refuseOverride(caller);
+        String method = context.req().getMethod();
+        boolean isApi = context.path().startsWith("/api");
+        // In the API a final slash is no route: DELETE connections/$ID with an empty variable must not end all
+        // connections.
+        String path = isApi ? context.path() : context.path().replaceFirst("(?<=[^/])/$", "");
+        if (isApi) {
+            context.header("Cache-Control", "no-store");
+        }
+        allowOrigin(context, caller);
+        Set<String> methods = dashboard.has(path) ? Dashboard.METHODS : table.methods(path);
+        if (method.equals("OPTIONS") && !methods.isEmpty()) {
+            admit(Access.ANYONE, caller);
+            answerOptions(context, caller, methods);
+            return;
+        }
+        Optional<Route> route = table.find(method, path);
+        Request.tellRights(
+                context, admit(route.map(Route::access).orElse(isApi ? Access.READ : Access.ANYONE), caller));
+        route.ifPresent(admitted -> context.attribute(ADMITTED, admitted));
+        boolean isFile = dashboard.has(path) && (method.equals("GET") || method.equals("HEAD"));
+        if (route.isEmpty() && !isFile) {
+            refuseUnknown(method, path, methods);
+        }
+    }
+
+    private Access admit(Access access, Caller caller) {
+        Access rights = callers.admit(access, caller);
+        if (!(rights == Access.ANYONE ? strangersRate : rate).allows(System.nanoTime())) {
+            refused.add(Reason.TOO_MANY_REQUESTS, caller.address());
+            throw new HttpError(
+                    429,
+                    "too-many-requests",
+                    "more than " + REQUESTS_PER_SECOND + " requests a second; try again",
+                    List.of(),
+                    Map.of("Retry-After", "1"));
+        }
+        return rights;
+    }
+
+    /** Whether this is the route that the request was admitted to. */
+    static boolean hasAdmitted(Context context, Route route) {
+        return route.equals(context.attribute(ADMITTED));
+    }
+
+    /** Refuses the header by which Javalin would change the method: a read-only caller could make changes with it. */
+    private static void refuseOverride(Caller caller) {
+        if (caller.header(Header.X_HTTP_METHOD_OVERRIDE).isPresent()) {
+            throw new HttpError(
+                    400,
+                    "method-override",
+                    "the header " + Header.X_HTTP_METHOD_OVERRIDE
+                            + " is not taken here; send the request by the method you mean");
+        }
+    }
+
+    private static void refuseUnknown(String method, String path, Set<String> methods) {
+        if (!methods.isEmpty()) {
+            String allowed = String.join(", ", methods);
+            throw new HttpError(
+                    405,
+                    "method-not-allowed",
+                    method + " is not for this path; it takes " + allowed,
+                    List.of(),
+                    Map.of("Allow", allowed));
+        }
+        throw new HttpError(404, "unknown-path", "there is no such path; GET /api/v1/openapi.json lists them");
+    }
+
+    /** The Fetch standard's CORS protocol, without credentials: a key is a header that the page itself sends. */
+    private void allowOrigin(Context context, Caller caller) {
+        caller.header("Origin").filter(callers::isAllowed).ifPresent(origin -> {
+            context.header("Access-Control-Allow-Origin", origin);
+            context.header("Access-Control-Expose-Headers", "Location, Retry-After");
+        });
+        context.header("Vary", "Origin, Accept-Encoding");
+    }
+
+    private void answerOptions(Context context, Caller caller, Set<String> methods) {
+        String allowed = String.join(", ", methods);
+        context.header("Allow", allowed);
+        Optional<String> origin = caller.header("Origin").filter(callers::isAllowed);
+        if (origin.isPresent()) {
+            context.header(
+                    "Access-Control-Allow-Methods",
+                    callers.mayChange(origin.get())
+                            ? allowed
+                            : methods.stream().filter(READING::contains).collect(Collectors.joining(", ")));
+            context.header("Access-Control-Allow-Headers", "Authorization, Content-Type, X-API-Key");
+            context.header("Access-Control-Max-Age", String.valueOf(PREFLIGHT_AGE));
+        }
+        context.status(204);
+        context.skipRemainingHandlers();
+    }
+}

@@ -1,0 +1,99 @@
+package io.weir.admin.server;
+
+import io.javalin.http.Context;
+import io.weir.admin.views.ApiJson;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.zip.GZIPOutputStream;
+import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends a view as JSON. A large one is sent while it is written, so that it is never whole in the heap. It is also
+ * compressed, because the dashboard may poll a thousand targets every two seconds from a phone.
+ */
+final class ResponseBody extends OutputStream {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ResponseBody.class);
+
+    /** Below this size, compression does not pay. */
+    private static final int LARGE = 8 << 10;
+
+    /** A reader that takes single bytes never reaches the idle timeout, and would keep its share of the heap. */
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    private final Context context;
+    private final ByteArrayOutputStream beginning = new ByteArrayOutputStream();
+    private final long startNanos = System.nanoTime();
+    private @Nullable OutputStream socket;
+
+    private ResponseBody(Context context) {
+        this.context = context;
+    }
+
+    static void send(Context context, Object view) {
+        ResponseBody body = new ResponseBody(context.contentType("application/json"));
+        try {
+            ApiJson.write(view, body);
+            body.finish();
+        } catch (IOException failed) {
+            if (body.socket == null) {
+                throw new IllegalArgumentException("a view that is no JSON: " + view.getClass(), failed);
+            }
+            // The status has been sent. Only a broken connection tells the caller that the rest is missing.
+            LOG.debug("the answer to {} was cut off", context.path(), failed);
+            ServletContextRequest.getServletContextRequest(context.req())
+                    .getServletChannel()
+                    .abort(failed);
+        }
+    }
+
+    @Override
+    public void write(int single) throws IOException {
+        write(new byte[] {(byte) single}, 0, 1);
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) throws IOException {
+        if (System.nanoTime() - startNanos > PATIENCE.toNanos()) {
+            throw new IOException("the caller has not read it within " + PATIENCE.toSeconds() + " s");
+        }
+        if (socket == null && beginning.size() + length >= LARGE) {
+            socket = open();
+            beginning.writeTo(socket);
+        }
+        (socket == null ? beginning : socket).write(bytes, offset, length);
+    }
+
+    private OutputStream open() throws IOException {
+        if (!acceptsGzip(Optional.ofNullable(context.header("Accept-Encoding")))) {
+            return context.res().getOutputStream();
+        }
+        context.header("Content-Encoding", "gzip");
+        return new GZIPOutputStream(context.res().getOutputStream(), LARGE);
+    }
+
+    private void finish() throws IOException {
+        if (socket == null) {
+            context.result(beginning.toByteArray());
+        } else {
+            socket.close();
+        }
+    }
+
+    /** @param accepted an Accept-Encoding, by RFC 9110, if the caller sent one */
+    private static boolean acceptsGzip(Optional<String> accepted) {
+        return accepted.stream()
+                .flatMap(header -> Arrays.stream(header.toLowerCase(Locale.ROOT).split(",")))
+                .map(String::strip)
+                .anyMatch(coding ->
+                        coding.equals("gzip") || coding.startsWith("gzip;") && !coding.matches(".*;\\s*q=0(\\.0*)?"));
+    }
+}

@@ -1,0 +1,230 @@
+package io.weir.admin.views;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParseException;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.StreamReadFeature;
+import com.fasterxml.jackson.core.StreamWriteFeature;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.JsonSerializable;
+import com.fasterxml.jackson.databind.JsonSerializer;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.PropertyNamingStrategies;
+import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.jsontype.TypeSerializer;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import io.weir.admin.HttpError;
+import io.weir.admin.HttpErrors;
+import io.weir.model.Heap;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+
+/** Writes views as JSON with names in kebab-case, and reads requests as plain trees. */
+public final class ApiJson {
+
+    /** The deepest configuration nests eight levels. */
+    private static final int MAX_DEPTH = 32;
+
+    private static final Pattern INTERNALS = Pattern.compile(
+            " \\(for \\w+ starting at \\[Source.*|: enable `.*| \\(consider enabling `.*|, from `[^`]*`");
+
+    private static final ObjectMapper MAPPER = mapper();
+
+    private ApiJson() {}
+
+    private static ObjectMapper mapper() {
+        JsonFactory factory = JsonFactory.builder()
+                .streamReadConstraints(StreamReadConstraints.builder()
+                        .maxNestingDepth(MAX_DEPTH)
+                        .maxTokenCount(Heap.MAX_VALUES)
+                        .build())
+                .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+                .build();
+        SimpleModule ours = new SimpleModule();
+        ours.addSerializer(Optional.class, new Absent());
+        ours.addSerializer(Enum.class, new Constant());
+        return JsonMapper.builder(factory)
+                .propertyNamingStrategy(PropertyNamingStrategies.KEBAB_CASE)
+                .disable(StreamWriteFeature.AUTO_CLOSE_TARGET)
+                .addModule(ours)
+                .build();
+    }
+
+    /** An empty {@code Optional} is null. */
+    @SuppressWarnings("rawtypes")
+    private static final class Absent extends JsonSerializer<Optional> {
+        @Override
+        public void serialize(Optional value, JsonGenerator generator, SerializerProvider provider) throws IOException {
+            Optional<?> any = value;
+            if (any.isPresent()) {
+                provider.defaultSerializeValue(any.get(), generator);
+            } else {
+                generator.writeNull();
+            }
+        }
+    }
+
+    /** {@code HALF_OPEN} is {@code "half-open"}. */
+    @SuppressWarnings("rawtypes")
+    private static final class Constant extends JsonSerializer<Enum> {
+        private final Map<Enum<?>, String> words = new ConcurrentHashMap<>();
+
+        @Override
+        public void serialize(Enum value, JsonGenerator generator, SerializerProvider provider) throws IOException {
+            generator.writeString(words.computeIfAbsent((Enum<?>) value, HttpErrors::kebab));
+        }
+    }
+
+    public static byte[] bytes(Object view) {
+        try {
+            return MAPPER.writeValueAsBytes(view);
+        } catch (JsonProcessingException e) {
+            throw new IllegalArgumentException("a view that is no JSON: " + view.getClass(), e);
+        }
+    }
+
+    public static void write(Object view, OutputStream out) throws IOException {
+        MAPPER.writeValue(out, view);
+    }
+
+    /** @throws HttpError if the body is not JSON, or has too many values */
+    public static Object plain(byte[] body) {
+        try (JsonParser parser = MAPPER.createParser(body)) {
+            return onlyValue(parser);
+        } catch (JsonProcessingException refused) {
+            throw new HttpError(400, "malformed-json", "the body is no JSON: " + reason(refused) + place(refused));
+        } catch (IOException refused) {
+            throw new HttpError(400, "malformed-json", "the body could not be read");
+        }
+    }
+
+    private static Object onlyValue(JsonParser parser) throws IOException {
+        try {
+            if (parser.nextToken() == null) {
+                throw new HttpError(400, "malformed-json", "the body is empty; send JSON");
+            }
+            Object read = plain(parser);
+            if (parser.nextToken() != null) {
+                throw new JsonParseException(
+                        parser, "more follows its end; send one value", parser.currentTokenLocation());
+            }
+            return read;
+        } catch (StreamConstraintsException exceeded) {
+            if (parser.currentTokenCount() > Heap.MAX_VALUES) {
+                throw new HttpError(413, "body-too-large", "the body has " + Heap.TOO_MANY_VALUES);
+            }
+            throw exceeded;
+        }
+    }
+
+    /**
+     * Jackson's messages name its classes and switches, which are of no use to a caller. It also quotes a word that has no quotation
+     * marks. That can be a key, so it is left out.
+     */
+    private static String reason(JsonProcessingException refused) {
+        String message = String.valueOf(refused.getOriginalMessage());
+        if (message.startsWith("Unrecognized token")) {
+            return "a string stands in double quotes";
+        }
+        if (message.startsWith("Unexpected end-of-input")) {
+            return "it ends too early; close each string and bracket";
+        }
+
+        if (message.contains("ALLOW_COMMENTS")) {
+            return "JSON has no comments";
+        }
+        return INTERNALS.matcher(message).replaceAll("");
+    }
+
+    private static String place(JsonProcessingException refused) {
+        return refused.getLocation() == null
+                ? ""
+                : " (line " + refused.getLocation().getLineNr() + ", column "
+                        + refused.getLocation().getColumnNr() + ")";
+    }
+
+    /** The value that begins with the present token. */
+    private static Object plain(JsonParser parser) throws IOException {
+        return switch (parser.currentToken()) {
+            case START_OBJECT -> {
+                Map<String, Object> map = LinkedHashMap.newLinkedHashMap(2);
+                for (String name = parser.nextFieldName(); name != null; name = parser.nextFieldName()) {
+                    parser.nextToken();
+                    map.put(name, plain(parser));
+                }
+                yield map;
+            }
+            case START_ARRAY -> {
+                List<Object> list = new ArrayList<>(1);
+                while (parser.nextToken() != JsonToken.END_ARRAY) {
+                    list.add(plain(parser));
+                }
+                yield list;
+            }
+            case VALUE_STRING -> parser.getText();
+            case VALUE_TRUE, VALUE_FALSE -> parser.getBooleanValue();
+            case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> parser.getNumberValue();
+            default -> Optional.empty();
+        };
+    }
+
+    /** A tree of {@link io.weir.admin.ConfigCodec} in a view. It is written without a copy. */
+    public record Tree(Object root) implements JsonSerializable {
+
+        @Override
+        public void serialize(JsonGenerator out, SerializerProvider provider) throws IOException {
+            write(root, out);
+        }
+
+        @Override
+        public void serializeWithType(JsonGenerator out, SerializerProvider provider, TypeSerializer type)
+                throws IOException {
+            write(root, out);
+        }
+
+        private static void write(Object tree, JsonGenerator out) throws IOException {
+            switch (tree) {
+                case Map<?, ?> map -> {
+                    out.writeStartObject();
+                    for (Map.Entry<?, ?> entry : map.entrySet()) {
+                        out.writeFieldName(String.valueOf(entry.getKey()));
+                        write(entry.getValue(), out);
+                    }
+                    out.writeEndObject();
+                }
+                case List<?> list -> {
+                    out.writeStartArray();
+                    for (Object item : list) {
+                        write(item, out);
+                    }
+                    out.writeEndArray();
+                }
+                case Optional<?> optional when optional.isPresent() -> write(optional.get(), out);
+                case Optional<?> _ -> out.writeNull();
+                case Integer number -> out.writeNumber(number);
+                case Long number -> out.writeNumber(number);
+                case Double number -> out.writeNumber(number);
+                case Boolean flag -> out.writeBoolean(flag);
+                default -> out.writeString(tree.toString());
+            }
+        }
+    }
+
+    /** A tree of {@link io.weir.admin.ConfigCodec} as JSON. */
+    public static JsonNode node(Object tree) {
+        return MAPPER.valueToTree(new Tree(tree));
+    }
+}

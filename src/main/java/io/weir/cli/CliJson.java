@@ -1,0 +1,63 @@
+package io.weir.cli;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.PropertyNamingStrategies;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Optional;
+
+/** Writes and reads JSON. Field names are in kebab case, as in the configuration file. */
+public final class CliJson {
+
+    private static final ObjectMapper MAPPER = JsonMapper.builder()
+            .propertyNamingStrategy(PropertyNamingStrategies.KEBAB_CASE)
+            .enable(SerializationFeature.INDENT_OUTPUT)
+            .build();
+
+    private CliJson() {}
+
+    public static String write(Object view) {
+        try {
+            return MAPPER.writeValueAsString(view);
+        } catch (JsonProcessingException e) {
+            throw new IllegalArgumentException("a view that is no JSON: " + view, e);
+        }
+    }
+
+    /** Writes a node on one line. */
+    public static String line(JsonNode view) {
+        return view.toString();
+    }
+
+    /** Converts an object to maps, lists and plain values. */
+    public static Map<?, ?> map(JsonNode object) {
+        return MAPPER.convertValue(object, Map.class);
+    }
+
+    /** @throws IOException if the text is not JSON */
+    public static JsonNode read(byte[] text) throws IOException {
+        return MAPPER.readTree(text);
+    }
+
+    /** A string at the top of an object; empty if there is none, or if the text is not JSON. */
+    public static Optional<String> peek(byte[] text, String field) {
+        try (JsonParser parser = MAPPER.createParser(text)) {
+            parser.nextToken();
+            for (String name = parser.nextFieldName(); name != null; name = parser.nextFieldName()) {
+                if (name.equals(field)) {
+                    return Optional.ofNullable(parser.nextTextValue());
+                }
+                parser.nextToken();
+                parser.skipChildren();
+            }
+            return Optional.empty();
+        } catch (IOException foreign) {
+            return Optional.empty(); // who reads the whole text reports it
+        }
+    }
+}

@@ -1,0 +1,94 @@
+package io.weir.cli.commands;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** Options that try a health check with other settings than the target has. Their names are the keys of the configuration. */
+final class CheckOverrideOptions {
+
+    @Option(
+            names = "--type",
+            paramLabel = "TYPE",
+            description = "With --check: a :type of :health-check, such as tcp, http, dns or postgres")
+    private @Nullable String type;
+
+    @Option(names = "--path", paramLabel = "PATH", description = "With --check: the path of the request")
+    private @Nullable String path;
+
+    @Option(names = "--host", paramLabel = "HOST", description = "With --check: the Host header")
+    private @Nullable String host;
+
+    @Option(names = "--port", paramLabel = "PORT", description = "With --check: the port to check")
+    private @Nullable Integer port;
+
+    @Option(
+            names = "--expected-codes",
+            paramLabel = "CODE",
+            split = ",",
+            description = "With --check: the HTTP statuses that are a success, as in 200-399,401")
+    private @Nullable List<String> expectedCodes;
+
+    @Option(
+            names = "--verify-tls",
+            paramLabel = "BOOL",
+            arity = "0..1",
+            fallbackValue = "true",
+            description = "With --check: the certificate must be valid; or false")
+    private @Nullable Boolean verifyTls;
+
+    @Option(names = "--method", paramLabel = "METHOD", description = "With --check: of the request")
+    private @Nullable String method;
+
+    @Option(names = "--send", paramLabel = "TEXT", description = "With --check: what to send")
+    private @Nullable String send;
+
+    @Option(names = "--expect", paramLabel = "TEXT", description = "With --check: what the answer must contain")
+    private @Nullable String expect;
+
+    @Option(names = "--query", paramLabel = "NAME", description = "With --check: what to ask a DNS server for")
+    private @Nullable String query;
+
+    @Option(names = "--user", paramLabel = "USER", description = "With --check: as whom to log in to a database")
+    private @Nullable String user;
+
+    @Option(names = "--role", paramLabel = "ROLE", description = "With --check: primary or replica")
+    private @Nullable String role;
+
+    @Option(names = "--timeout-ms", paramLabel = "MS", description = "With --check: how long it may take")
+    private @Nullable Integer timeoutMs;
+
+    /** The settings that are given, by the keys of the configuration. */
+    Map<String, Object> given() {
+        Map<String, Object> given = new LinkedHashMap<>();
+        put(given, "type", type);
+        put(given, "path", path);
+        put(given, "host", host);
+        put(given, "port", port);
+        put(
+                given,
+                "expected-codes",
+                expectedCodes == null
+                        ? null
+                        : expectedCodes.stream()
+                                .<Object>map(code -> code.matches("[0-9]{1,9}") ? Integer.valueOf(code) : code)
+                                .toList());
+        put(given, "method", method);
+        put(given, "send", send);
+        put(given, "expect", expect);
+        put(given, "query", query);
+        put(given, "user", user);
+        put(given, "role", role);
+        put(given, "verify-tls", verifyTls);
+        put(given, "timeout-ms", timeoutMs);
+        return given;
+    }
+
+    private static void put(Map<String, Object> given, String key, @Nullable Object value) {
+        if (value != null) {
+            given.put(key, value);
+        }
+    }
+}

@@ -1,0 +1,79 @@
+package io.weir.cli.demo;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The number of connections that each server answered, with the expected weights.
+ *
+ * @param counts connections by server, for every server in the weights
+ * @param weights percent by server
+ */
+record ServerShares(Map<String, Integer> counts, Map<String, Integer> weights) {
+
+    /**
+     * The largest value of Pearson's chi-squared statistic that still matches the weights. With three servers (two
+     * degrees of freedom), a correct distribution exceeds it once in 22,000 runs.
+     */
+    static final double LIMIT = 20;
+
+    ServerShares {
+        counts = Map.copyOf(counts);
+        weights = Map.copyOf(weights);
+    }
+
+    /** Reads lines of {@code NAME COUNT}. Counts with the same name are added. */
+    static ServerShares parse(List<String> lines, Map<String, Integer> weights) {
+        Map<String, Integer> counts = new TreeMap<>();
+        weights.keySet().forEach(name -> counts.put(name, 0));
+        for (String line : lines) {
+            String[] words = line.split(" ");
+            if (words.length != 2 || !weights.containsKey(words[0]) || !words[1].matches("[0-9]{1,9}")) {
+                throw new DemoFailure("the client says '" + line + "' instead of who answered");
+            }
+            counts.merge(words[0], Integer.parseInt(words[1]), Integer::sum);
+        }
+        return new ServerShares(counts, weights);
+    }
+
+    /** The distribution that matches the weights exactly. */
+    static ServerShares ofWeights(Map<String, Integer> weights) {
+        return new ServerShares(weights, weights);
+    }
+
+    /** The names of the servers, aligned with {@link #shares}. */
+    static String heads(Map<String, Integer> weights) {
+        StringBuilder text = new StringBuilder();
+        new TreeMap<>(weights).keySet().forEach(name -> text.append(String.format("%8s", name)));
+        return text.toString();
+    }
+
+    int total() {
+        return counts.values().stream().mapToInt(Integer::intValue).sum();
+    }
+
+    /** Pearson's chi-squared statistic: the sum of (observed - expected)² / expected. */
+    double statistic() {
+        return weights.entrySet().stream()
+                .mapToDouble(weight -> {
+                    double expected = total() * weight.getValue() / 100.0;
+                    double difference = counts.getOrDefault(weight.getKey(), 0) - expected;
+                    return difference * difference / expected;
+                })
+                .sum();
+    }
+
+    boolean followsWeights() {
+        return total() > 0 && statistic() < LIMIT;
+    }
+
+    /** The shares in percent, ordered by server name. */
+    String shares() {
+        StringBuilder text = new StringBuilder();
+        new TreeMap<>(counts)
+                .forEach((name, count) -> text.append(String.format(Locale.ROOT, "%8.1f", 100.0 * count / total())));
+        return text.toString();
+    }
+}

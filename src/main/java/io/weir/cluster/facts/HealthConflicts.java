@@ -1,0 +1,105 @@
+package io.weir.cluster.facts;
+
+import io.weir.model.NodeId;
+import io.weir.model.ProxyTarget;
+import io.weir.policy.Decision;
+import io.weir.policy.SharedFact;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * Finds the targets on whose health nodes disagree. The cluster has one fact about a target, so only a node with another result
+ * notices. It sends such results to its peers each second, and a peer forgets them when they stop coming. They change no weight.
+ */
+final class HealthConflicts {
+
+    /** The most results that a node sends. They fit into one frame. */
+    static final int LIMIT = 64;
+
+    private static final long INTERVAL_MS = 1_000;
+    private static final long LIFETIME_MS = 3 * INTERVAL_MS;
+
+    private record Heard(List<Decision.Checked> results, long at) {}
+
+    private final FactStore store;
+    private final LocalDecisions local;
+    private final HealthTrust trust;
+    private final Map<NodeId, Heard> heard = new TreeMap<>();
+
+    /** Since when each of this node's results differs from the fact. */
+    private Map<ProxyTarget, Long> since = Map.of();
+
+    private List<Decision.Checked> own = List.of();
+    private long nextAt = Long.MIN_VALUE;
+
+    HealthConflicts(FactStore store, LocalDecisions local, HealthTrust trust) {
+        this.store = store;
+        this.local = local;
+        this.trust = trust;
+    }
+
+    /** @return the frame to send to all peers, if one is due */
+    Optional<byte[]> tick(long now) {
+        if (now < nextAt) {
+            return Optional.empty();
+        }
+        nextAt = now + INTERVAL_MS;
+        heard.values().removeIf(last -> now - last.at() > LIFETIME_MS);
+        List<Decision.Checked> differing =
+                local.results().filter(result -> contrary(result).isPresent()).toList();
+        Map<ProxyTarget, Long> before = since;
+        since = differing.stream()
+                .collect(Collectors.toMap(
+                        Decision.Checked::target, result -> before.getOrDefault(result.target(), now)));
+        own = differing.stream()
+                .filter(result -> result.healthy()
+                        || now - before.getOrDefault(result.target(), now) > trust.recoveryMs(result.target()))
+                .sorted(Comparator.comparing(Decision.Checked::target))
+                .limit(LIMIT)
+                .toList();
+        return own.isEmpty() ? Optional.empty() : Optional.of(FactWriter.dissent(own));
+    }
+
+    /** This node's failed checks of targets that are healthy by the cluster's fact. */
+    List<Decision> overruledFailures() {
+        return local.results()
+                .filter(result -> !result.healthy() && contrary(result).isPresent())
+                .sorted(Comparator.comparing(Decision.Checked::target))
+                .collect(Collectors.toList());
+    }
+
+    /** The cluster's fact, if it is the result of a check and differs. */
+    private Optional<SharedFact.Health> contrary(Decision.Checked result) {
+        return store.get(new FactKey(result.target(), SharedFact.Kind.HEALTH))
+                .map(SharedFact.Health.class::cast)
+                .filter(fact -> fact.healthy() != result.healthy() && !fact.byHand());
+    }
+
+    void heard(NodeId peer, List<Decision.Checked> results, long now) {
+        heard.put(peer, new Heard(results, now));
+    }
+
+    /** One for each target. */
+    List<Disagreement> disagreements() {
+        Map<ProxyTarget, Disagreement> all = new TreeMap<>();
+        heard.forEach((peer, last) -> last.results()
+                .forEach(there -> local.result(there.target())
+                        .filter(here -> here.healthy() != there.healthy())
+                        .ifPresent(here -> all.put(here.target(), new Disagreement(here, peer, there)))));
+        for (Decision.Checked here : own) {
+            contrary(here)
+                    .filter(fact -> trust.isTrusted(fact, here.target()))
+                    .ifPresent(fact -> all.put(
+                            here.target(),
+                            new Disagreement(
+                                    here,
+                                    fact.node(),
+                                    new Decision.Checked(here.target(), fact.healthy(), fact.error()))));
+        }
+        return List.copyOf(all.values());
+    }
+}

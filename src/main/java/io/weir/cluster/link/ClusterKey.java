@@ -1,0 +1,79 @@
+package io.weir.cluster.link;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import javax.crypto.KDF;
+import javax.crypto.Mac;
+import javax.crypto.SecretKey;
+import javax.crypto.spec.HKDFParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
+
+/** A secret that all nodes share, with an id that does not reveal it. */
+final class ClusterKey {
+
+    static final int BYTES = 32;
+    static final int TAG_BYTES = 32;
+
+    private static final String HKDF = "HKDF-SHA256";
+    private static final String HMAC = "HmacSHA256";
+    private static final byte[] NAME = ascii("weir key name");
+    private static final byte[] TAGS = ascii("weir link tags");
+    private static final byte[] NOTHING = new byte[0];
+
+    private final SecretKey secret;
+    private final SecretKey tags;
+    private final long id;
+
+    ClusterKey(byte[] secret) {
+        this.secret = new SecretKeySpec(secret, "Generic");
+        this.id = ByteBuffer.wrap(derive(NOTHING, NOTHING, NAME).getEncoded()).getLong();
+        this.tags = derive(NOTHING, NOTHING, TAGS);
+    }
+
+    /** Identifies the key in plain messages and logs. */
+    long id() {
+        return id;
+    }
+
+    /** The id as text. */
+    String name() {
+        return "%016x".formatted(id);
+    }
+
+    /**
+     * Derives the key for one direction of one session (RFC 5869).
+     *
+     * @param more another secret, without which the key cannot be derived; may be empty
+     */
+    SecretKey derive(byte[] more, byte[] salt, byte[] purpose) {
+        try {
+            return KDF.getInstance(HKDF)
+                    .deriveKey(
+                            "AES",
+                            HKDFParameterSpec.ofExtract()
+                                    .addIKM(secret)
+                                    .addIKM(more)
+                                    .addSalt(salt)
+                                    .thenExpand(purpose, BYTES));
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this Java has no " + HKDF, e);
+        }
+    }
+
+    /** Shows that the sender of a message has this key. */
+    byte[] tag(byte[] purpose, byte[] hash) {
+        try {
+            Mac mac = Mac.getInstance(HMAC);
+            mac.init(tags);
+            mac.update(purpose);
+            return mac.doFinal(hash);
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this Java has no " + HMAC, e);
+        }
+    }
+
+    static byte[] ascii(String text) {
+        return text.getBytes(StandardCharsets.US_ASCII);
+    }
+}

@@ -1,0 +1,42 @@
+package io.weir.cluster.link;
+
+/**
+ * A frame of a link. On the wire it is its length (4 bytes), then its type (1 byte), its content and a tag (16 bytes),
+ * all encrypted. Without keys there is no tag.
+ */
+record EncryptedFrame(Type type, byte[] content) {
+
+    private static final byte[] NOTHING = new byte[0];
+
+    enum Type {
+        /** The sender's identity: the first frame in each direction. */
+        IDENTITY,
+        /** Content for the part of the program that the link serves. */
+        DATA,
+        /** Requests an {@link #ANSWER}, which shows that all earlier frames have arrived. */
+        ASK,
+        ANSWER
+    }
+
+    static EncryptedFrame ask() {
+        return new EncryptedFrame(Type.ASK, NOTHING);
+    }
+
+    static EncryptedFrame answer() {
+        return new EncryptedFrame(Type.ANSWER, NOTHING);
+    }
+
+    static EncryptedFrame data(byte[] content) {
+        return new EncryptedFrame(Type.DATA, content);
+    }
+
+    static EncryptedFrame read(byte[] bytes, int length) throws RefusedLinkException {
+        Type[] types = Type.values();
+        if (length == 0 || bytes[0] < 0 || bytes[0] >= types.length) {
+            throw new RefusedLinkException(LinkRefusal.MALFORMED);
+        }
+        byte[] content = new byte[length - 1];
+        System.arraycopy(bytes, 1, content, 0, content.length);
+        return new EncryptedFrame(types[bytes[0]], content);
+    }
+}

@@ -1,0 +1,69 @@
+package io.weir.cluster.link;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+
+/** Reads frames from a stream and refuses malformed ones. Not thread-safe. */
+final class EncryptedFrameReader {
+
+    /** Number of earlier frames that a frame that cannot be decrypted is compared with, to recognise a replay. */
+    private static final int REMEMBERED = 64;
+
+    private final InputStream in;
+    private final Optional<SessionCipher> seal;
+    private final byte[] head = new byte[Integer.BYTES];
+    private byte[] sealed = new byte[1024];
+    private byte[] opened = new byte[1024];
+
+    EncryptedFrameReader(InputStream in, Optional<SessionCipher> seal) {
+        this.in = in;
+        this.seal = seal;
+    }
+
+    /**
+     * The next frame.
+     *
+     * @param limit longest content in bytes
+     * @return empty if the stream ends between two frames
+     * @throws RefusedLinkException if the frame must be refused
+     */
+    Optional<EncryptedFrame> next(int limit) throws IOException {
+        int read = in.readNBytes(head, 0, head.length);
+        if (read == 0) {
+            return Optional.empty();
+        }
+        if (read < head.length) {
+            throw new RefusedLinkException(LinkRefusal.TRUNCATED);
+        }
+        int around = 1 + (seal.isPresent() ? SessionCipher.TAG_BYTES : 0);
+        int length = ByteBuffer.wrap(head).getInt();
+        if (length < around) {
+            throw new RefusedLinkException(LinkRefusal.MALFORMED);
+        }
+        if (length - around > limit) {
+            throw new RefusedLinkException(LinkRefusal.OVERSIZED);
+        }
+        if (sealed.length < length) {
+            sealed = new byte[length];
+            opened = new byte[length];
+        }
+        if (in.readNBytes(sealed, 0, length) < length) {
+            throw new RefusedLinkException(LinkRefusal.TRUNCATED);
+        }
+        return Optional.of(seal.isPresent() ? open(seal.get(), length) : EncryptedFrame.read(sealed, length));
+    }
+
+    private EncryptedFrame open(SessionCipher key, int length) throws RefusedLinkException {
+        int plain = key.open(sealed, length, opened);
+        if (plain >= 0) {
+            return EncryptedFrame.read(opened, plain);
+        }
+        if (key.frames() == 0) {
+            throw new RefusedLinkException(LinkRefusal.WRONG_KEY);
+        }
+        throw new RefusedLinkException(
+                key.isAgain(sealed, length, REMEMBERED) ? LinkRefusal.REPLAYED : LinkRefusal.FORGED);
+    }
+}

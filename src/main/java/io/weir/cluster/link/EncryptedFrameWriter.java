@@ -1,0 +1,42 @@
+package io.weir.cluster.link;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+
+/** Writes frames to a stream, encrypted if there is a key. Not thread-safe. */
+final class EncryptedFrameWriter {
+
+    private static final int AROUND = Integer.BYTES + 1 + SessionCipher.TAG_BYTES;
+
+    private final OutputStream out;
+    private final Optional<SessionCipher> seal;
+    private byte[] buffer = new byte[1024];
+
+    EncryptedFrameWriter(OutputStream out, Optional<SessionCipher> seal) {
+        this.out = out;
+        this.seal = seal;
+    }
+
+    void write(EncryptedFrame frame) throws IOException {
+        byte[] content = frame.content();
+        if (buffer.length < content.length + AROUND) {
+            buffer = new byte[content.length + AROUND];
+        }
+        byte type = (byte) frame.type().ordinal();
+        int length = seal.isPresent() ? seal.get().seal(type, content, buffer, Integer.BYTES) : plain(type, content);
+        ByteBuffer.wrap(buffer).putInt(0, length);
+        out.write(buffer, 0, Integer.BYTES + length);
+    }
+
+    private int plain(byte type, byte[] content) {
+        buffer[Integer.BYTES] = type;
+        System.arraycopy(content, 0, buffer, Integer.BYTES + 1, content.length);
+        return 1 + content.length;
+    }
+
+    void flush() throws IOException {
+        out.flush();
+    }
+}

@@ -1,0 +1,99 @@
+package io.weir.cluster.link;
+
+import io.weir.linux.NativeGcm;
+import java.nio.ByteBuffer;
+import java.security.GeneralSecurityException;
+import javax.crypto.Cipher;
+import javax.crypto.SecretKey;
+import javax.crypto.spec.GCMParameterSpec;
+
+/**
+ * AES-256-GCM for one direction of one session. The nonce is the number of the frame, so a frame that is repeated,
+ * reordered or from another session cannot be decrypted. A link never reaches 2^64 frames of at most 1 MiB.
+ */
+final class SessionCipher {
+
+    static final int TAG_BYTES = 16;
+
+    private static final int NONCE_BYTES = 12;
+
+    /** From this size on, libcrypto takes a frame if the host has it. A node with few connections never loads it. */
+    private static final int LARGE_BYTES = 8 << 10;
+
+    private final SecretKey key;
+    private final Cipher cipher;
+    private final byte[] nonce = new byte[NONCE_BYTES];
+    private long frames;
+
+    SessionCipher(SecretKey key) {
+        try {
+            this.key = key;
+            this.cipher = Cipher.getInstance("AES/GCM/NoPadding");
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this Java has no AES-GCM", e);
+        }
+    }
+
+    /** Number of frames that were encrypted or decrypted. */
+    long frames() {
+        return frames;
+    }
+
+    /** Writes the encrypted frame and its tag to {@code out} and returns their length. */
+    int seal(byte type, byte[] content, byte[] out, int offset) {
+        if (content.length >= LARGE_BYTES && NativeGcm.OF_THIS_HOST.isPresent()) {
+            out[offset] = type;
+            System.arraycopy(content, 0, out, offset + 1, content.length);
+            NativeGcm.OF_THIS_HOST
+                    .get()
+                    .seal(key.getEncoded(), nonce(frames++).getIV(), out, offset, 1 + content.length);
+            return 1 + content.length + TAG_BYTES;
+        }
+        try {
+            cipher.init(Cipher.ENCRYPT_MODE, key, nonce(frames++));
+            int first = cipher.update(new byte[] {type}, 0, 1, out, offset);
+            return first + cipher.doFinal(content, 0, content.length, out, offset + first);
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("AES-GCM does not seal", e);
+        }
+    }
+
+    /** Decrypts the next frame into {@code out} and returns its length; negative if it is not the next frame. */
+    int open(byte[] sealed, int length, byte[] out) {
+        int opened = open(frames, sealed, length, out);
+        if (opened >= 0) {
+            frames++;
+        }
+        return opened;
+    }
+
+    /** Whether this is one of the last {@code back} frames, sent again. */
+    boolean isAgain(byte[] sealed, int length, int back) {
+        byte[] out = new byte[length];
+        for (long frame = Math.max(0, frames - back); frame < frames; frame++) {
+            if (open(frame, sealed, length, out) >= 0) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private int open(long frame, byte[] sealed, int length, byte[] out) {
+        if (length >= LARGE_BYTES && NativeGcm.OF_THIS_HOST.isPresent()) {
+            return NativeGcm.OF_THIS_HOST
+                    .get()
+                    .open(key.getEncoded(), nonce(frame).getIV(), sealed, length, out);
+        }
+        try {
+            cipher.init(Cipher.DECRYPT_MODE, key, nonce(frame));
+            return cipher.doFinal(sealed, 0, length, out, 0);
+        } catch (GeneralSecurityException notThis) {
+            return -1;
+        }
+    }
+
+    private GCMParameterSpec nonce(long frame) {
+        ByteBuffer.wrap(nonce).putLong(NONCE_BYTES - Long.BYTES, frame);
+        return new GCMParameterSpec(Byte.SIZE * TAG_BYTES, nonce);
+    }
+}

@@ -1,0 +1,85 @@
+package io.weir.cluster.link;
+
+import io.weir.model.IpAddress;
+import io.weir.model.NodeId;
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.function.UnaryOperator;
+
+/**
+ * A handshake with a node by a caller that is none. It is brought to its end, because nodes of version 1 count any other as refused.
+ * No frame follows, so the caller does not become a member.
+ */
+public final class TestHandshake {
+
+    private static final NodeId CALLER = new NodeId("weir-doctor");
+
+    private TestHandshake() {}
+
+    /** How a call went. */
+    public sealed interface Result {}
+
+    /** @param hasFirstKey whether the node has the key that the caller prefers */
+    public record Answered(Identity node, boolean hasFirstKey) implements Result {}
+
+    /** @param why what the node did, and what to do if that is known */
+    public record Refused(LinkRefusal refusal, String why) implements Result {}
+
+    public record Unreachable(String why) implements Result {}
+
+    /** @param bind the address to call from, as a node does; unspecified for that of the route */
+    public static Result to(PeerAddress address, IpAddress bind, LinkSecurity security) {
+        InetSocketAddress remote = address.resolve();
+        if (remote.isUnresolved()) {
+            return new Unreachable("its name has no address");
+        }
+        try (Socket socket = new Socket()) {
+            if (!bind.isUnspecified()
+                    && bind.family() == IpAddress.of(remote.getAddress()).family()) {
+                socket.bind(new InetSocketAddress(bind.toInetAddress(), 0));
+            }
+            socket.connect(remote, Dialer.HANDSHAKE_TIMEOUT_MILLIS);
+            socket.setSoTimeout(Dialer.HANDSHAKE_TIMEOUT_MILLIS);
+            Session session = shakeHands(socket, address, security);
+            Keyring keyring = security.keyring();
+            return new Answered(
+                    session.peer(),
+                    keyring.isEmpty() || keyring.keys().getFirst().id() == session.key());
+        } catch (RefusedLinkException refused) {
+            LinkRefusal refusal = refused.refusal();
+            return new Refused(
+                    refusal,
+                    refusal.words() + ": "
+                            + (refusal.advice().isEmpty()
+                                    ? "see what listens on that port, and read its log"
+                                    : refusal.advice()));
+        } catch (IOException failed) {
+            return new Unreachable(Dialer.why(failed));
+        }
+    }
+
+    static Session shakeHands(Socket socket, PeerAddress address, LinkSecurity security) throws IOException {
+        SecureRandom random = new SecureRandom();
+        // A node keeps calling the address that a caller names, unless it is its own.
+        Identity self = new Identity(CALLER, UUID.randomUUID(), address, Duration.ZERO);
+        UnaryOperator<Identity> atItsAddress = node -> new Identity(CALLER, self.boot(), node.address(), self.age());
+        return new Handshake(
+                        self,
+                        security.keyring(),
+                        security.requireForwardSecrecy(),
+                        random,
+                        () -> EphemeralKey.generate(random))
+                .call(
+                        LinkKind.CONTROL,
+                        _ -> {},
+                        atItsAddress,
+                        new BufferedInputStream(socket.getInputStream()),
+                        new BufferedOutputStream(socket.getOutputStream()));
+    }
+}

@@ -1,0 +1,43 @@
+package io.weir.config.edn;
+
+import io.weir.model.Plural;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/** Collects the errors in a configuration, so that all of them are reported at once. */
+public final class ConfigFindings {
+
+    /** Nobody reads more errors, and a hostile file must not fill the memory. */
+    private static final int MAX_ERRORS = 1000;
+
+    private final List<ConfigFinding> errors = new ArrayList<>();
+    private int unsaid;
+
+    public void add(String path, int line, String message) {
+        add(new ConfigFinding(path, line, message));
+    }
+
+    void add(ConfigFinding error) {
+        if (errors.size() < MAX_ERRORS) {
+            errors.add(error);
+        } else {
+            unsaid++;
+        }
+    }
+
+    /** Whether further errors are only counted, so that their wording is wasted. */
+    public boolean isFull() {
+        return errors.size() >= MAX_ERRORS;
+    }
+
+    /** The errors in the order of the file. */
+    public List<ConfigFinding> errors() {
+        List<ConfigFinding> sorted = new ArrayList<>(errors);
+        sorted.sort(Comparator.comparingInt(ConfigFinding::line));
+        if (unsaid > 0) {
+            sorted.add(new ConfigFinding("", sorted.getLast().line(), "and " + Plural.of(unsaid, "more error")));
+        }
+        return List.copyOf(sorted);
+    }
+}

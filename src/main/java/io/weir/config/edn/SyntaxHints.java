@@ -1,0 +1,114 @@
+package io.weir.config.edn;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Explains words that people type and EDN does not have: what is wrong, and what to write instead. */
+public final class SyntaxHints {
+
+    public static final String QUOTE = "a string begins here and does not end on its line: is a quote missing?";
+
+    /** Describes such a string. Valid EDN, but no configuration needs one: a line end in a file name is written as \\n. */
+    static final String OPEN_STRING = "a string that does not end on its line";
+
+    private static final String CURLY_QUOTES = "“”„‟«»″‶＂";
+    private static final String CURLY_APOSTROPHES = "‘’‚‛′‵`";
+
+    /** A form of words, and the advice for it. In the advice, {@code $1} is the first group. */
+    private record Form(Pattern pattern, String advice) {
+
+        static Form of(String expression, String advice) {
+            return new Form(Pattern.compile(expression), advice);
+        }
+
+        Optional<String> explain(String word) {
+            Matcher matcher = pattern.matcher(word);
+            return matcher.matches() ? Optional.of(matcher.replaceFirst(advice)) : Optional.empty();
+        }
+    }
+
+    private static final List<Form> FORMS = List.of(
+            Form.of("(?://|/\\*|--|<!--|#!|#$).*", "a comment begins with ;"),
+            Form.of("'([^']*)'?", "a string has double quotes: write \"$1\""),
+            Form.of("([0-9]+-[0-9]+)", "a range of ports is written in quotes: \"$1\""),
+            Form.of("([0-9]+(?:\\.[0-9]+){2,}\\S*)", "an address is written in quotes: \"$1\""),
+            Form.of("(:?[0-9A-Fa-f]*:[0-9A-Fa-f:.]*:\\S*)", "an address is written in quotes: \"$1\""),
+            Form.of("([0-9]+[0-9.]*)%", "a number has no %: write $1, or a part of 1 where a rate is asked for"),
+            Form.of(
+                    "([0-9]+(?:\\.[0-9]+)?)[A-Za-zµ]+",
+                    "a number has no unit: write $1, in the unit that the key names"),
+            Form.of(":", "a colon stands alone: the name of a key follows it at once, as in :port 80"));
+
+    private static final Pattern HEXADECIMAL = Pattern.compile("0[xX]([0-9A-Fa-f]{1,15})");
+    private static final Pattern RATIO = Pattern.compile("([0-9]{1,9})/([0-9]{1,9})");
+    private static final Pattern LEADING_ZERO = Pattern.compile("([+-]?)0+([0-9]+)");
+
+    private SyntaxHints() {}
+
+    /** @param word what stands between two ASCII blanks or brackets */
+    static Optional<String> explain(String word) {
+        return character(word)
+                .or(() -> number(word))
+                .or(() -> FORMS.stream()
+                        .flatMap(form -> form.explain(word).stream())
+                        .findFirst()
+                        .map(Excerpt::message));
+    }
+
+    /** The advice for a number that EDN would read as another one, or as two. */
+    static Optional<String> leadingZero(String word) {
+        Matcher zero = LEADING_ZERO.matcher(word);
+        return zero.matches()
+                ? Optional.of(word + " begins with a zero: write " + zero.group(1) + zero.group(2))
+                : Optional.empty();
+    }
+
+    private static Optional<String> number(String word) {
+        Matcher hexadecimal = HEXADECIMAL.matcher(word);
+        if (hexadecimal.matches()) {
+            return Optional.of("numbers are decimal: write " + Long.parseLong(hexadecimal.group(1), 16));
+        }
+        Matcher ratio = RATIO.matcher(word);
+        if (ratio.matches() && !ratio.group(2).matches("0+")) {
+            double quotient = Double.parseDouble(ratio.group(1)) / Double.parseDouble(ratio.group(2));
+            return Optional.of("a fraction is decimal: write " + quotient);
+        }
+        return word.matches("[0-9]+(?:_[0-9]+)+")
+                ? Optional.of("a number has no underscores: write " + word.replace("_", ""))
+                : leadingZero(word);
+    }
+
+    /** Characters that word processors and web pages put in the place of those that are meant. */
+    private static Optional<String> character(String word) {
+        return word.codePoints()
+                .filter(character -> character > 0x7f || character == '`')
+                .mapToObj(SyntaxHints::character)
+                .flatMap(Optional::stream)
+                .findFirst();
+    }
+
+    private static Optional<String> character(int character) {
+        String shown = Character.toString(character);
+        String name = " (" + String.format("U+%04X", character) + ")";
+        if (CURLY_QUOTES.contains(shown) || CURLY_APOSTROPHES.contains(shown)) {
+            return Optional.of("found the quote " + shown + name + ": write straight quotes, as in \"web\"");
+        }
+        if (character == 0xa0 || character == 0x202f) {
+            return Optional.of("found a non-breaking space" + name + ": replace it by a blank");
+        }
+        if (Character.isSpaceChar(character)) {
+            return Optional.of("found the character "
+                    + String.valueOf(Character.getName(character)).toLowerCase(Locale.ROOT) + name
+                    + ": replace it by a blank");
+        }
+        if (Character.getType(character) == Character.FORMAT) {
+            return Optional.of("found an invisible character" + name + ": delete it");
+        }
+        return Character.getType(character) == Character.DASH_PUNCTUATION || character == 0x2212
+                ? Optional.of("found the dash " + shown + name + ": write the hyphen -")
+                : Optional.empty();
+    }
+}

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+/** Input that its own program would refuse. */
+final class InvalidInput extends RuntimeException {
+
+    private static final long serialVersionUID = 1;
+
+    private final transient Line line;
+
+    InvalidInput(Line line, String cause) {
+        super(cause, null, false, false);
+        this.line = line;
+    }
+
+    Line line() {
+        return line;
+    }
+}

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import io.weir.model.IpAddress;
+import io.weir.model.PortRange;
+import io.weir.model.Protocol;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.LongStream;
+
+/** The virtual servers of keepalived's file. All else in it stays keepalived's. */
+final class KeepalivedVirtualServers {
+
+    private static final int MAX_RANGE = 4096;
+
+    private final Draft draft;
+    private final Remarks remarks;
+    private final List<Directive> top;
+    private final Map<String, Directive> groups = new HashMap<>();
+    private final Map<List<Object>, Directive> taken = new HashMap<>();
+
+    KeepalivedVirtualServers(Draft draft, List<Directive> top) {
+        this.draft = draft;
+        this.remarks = draft.remarks;
+        this.top = top;
+    }
+
+    /** Whether a directive at the top of the file is about IPVS. */
+    static boolean isOfIpvs(Directive directive) {
+        return Patterns.matches(directive.keyword(), "virtual_server(_group)?|local_address_group|SSL");
+    }
+
+    void read() {
+        top.stream()
+                .filter(KeepalivedVirtualServers::isOfIpvs)
+                .forEach(group -> groups.put(group.keyword() + " " + group.wordOr(1, ""), group));
+        remarks.each(top, directive -> {
+            if (directive.keyword().equals("virtual_server")) {
+                virtualServer(directive);
+            } else if (directive.keyword().equals("SSL")) {
+                remarks.differs(
+                        directive,
+                        "checks show no certificate and verify none; write one of :type :command if the servers ask for one");
+            } else if (!isOfIpvs(directive)) {
+                misplaced(directive);
+            }
+        });
+    }
+
+    private void misplaced(Directive directive) {
+        if (Patterns.matches(directive.keyword(), "(real|virtual|sorry)_server")) {
+            remarks.breaks(
+                    directive,
+                    "keepalived ignores it in this place; look for a brace or a keyword above that is wrong");
+        } else if (Patterns.matches(directive.keyword(), "lvs_timeouts")) {
+            remarks.differs(
+                    directive,
+                    "Weir keeps idle connections while it has room; :connection-timeout-sec says how long at least");
+        } else {
+            directive.block.forEach(this::misplaced);
+        }
+    }
+
+    private void virtualServer(Directive server) {
+        String name = server.all("protocol")
+                .reduce((_, last) -> last)
+                .map(protocol -> protocol.word(1).toUpperCase(Locale.ROOT))
+                .orElse("UDP");
+        if (server.all("protocol").findAny().isEmpty()) {
+            remarks.differs(
+                    server,
+                    "it names no protocol, so it is UDP, as in keepalived; write 'protocol TCP' if that is meant");
+        }
+        if (name.equals("SCTP")) {
+            throw new Unsupported("Weir balances TCP and UDP; leave this service where it is");
+        }
+        Protocol protocol = name.startsWith("UDP") ? Protocol.UDP : Protocol.TCP;
+        List<ImportedListener> listeners = new ArrayList<>();
+        boolean isGroup = server.word(1).equals("group");
+        if (isGroup) {
+            Directive group = groups.get("virtual_server_group " + server.word(2));
+            if (group == null) {
+                throw server.refusal("there is no virtual_server_group '" + server.word(2) + "'");
+            }
+            remarks.each(group.block, entry -> listeners.addAll(listeners(entry, 0, protocol)));
+        } else {
+            listeners.addAll(listeners(server, 1, protocol));
+        }
+        listeners.removeIf(listener -> isTaken(listener, server));
+        if (!listeners.isEmpty()) {
+            ImportedListener first = listeners.getFirst();
+            String proxy = isGroup
+                    ? server.word(2)
+                    : first.address() + "-" + first.ports() + (protocol == Protocol.UDP ? "-udp" : "");
+            Pool pool = new KeepalivedPool(draft, server, proxy, groups).read(listeners);
+            draft.add(server, proxy, listeners, _ -> Routing.to(pool), Map.of(), Map.of());
+        }
+    }
+
+    private boolean isTaken(ImportedListener listener, Directive server) {
+        Directive first = taken.putIfAbsent(List.of(listener.address(), listener.ports(), listener.protocol()), server);
+        if (first != null) {
+            remarks.differs(
+                    server,
+                    "it is left out, because " + first.line
+                            + " has this service too, and IPVS can have it once; remove one");
+        }
+        return first != null;
+    }
+
+    private static List<ImportedListener> listeners(Directive entry, int at, Protocol protocol) {
+        if (entry.word(at).equals("fwmark")) {
+            throw new Unsupported(
+                    "the firewall's rules say which packets have this mark; write their addresses and ports in its place");
+        }
+        String port = entry.wordOr(at + 1, "0");
+        PortRange ports = port.equals("0") ? new PortRange(1, 65_535) : PortRange.of(entry.port(port));
+        return addresses(entry, entry.word(at)).stream()
+                .map(address -> new ImportedListener(entry, address, ports, protocol, ""))
+                .toList();
+    }
+
+    /** An address, a prefix, or a range that ends with an address or with the last part of one. */
+    static List<IpAddress> addresses(Directive entry, String text) {
+        String[] ends =
+                Patterns.matches(text, "[0-9a-fA-F.:]+-[0-9a-fA-F.:]+") ? text.split("-", 2) : new String[] {text};
+        boolean isPrefix = Patterns.matches(text, "[0-9a-fA-F.:]+/[0-9]+")
+                && !entry.keyword().equals("virtual_server");
+        IpAddress first = isPrefix
+                ? MatchKeys.prefix(entry, text).address()
+                : entry.address(ends[0].replaceFirst("/[0-9]+$", ""));
+        long count = 1;
+        if (isPrefix) {
+            count = 1L
+                    << Math.min(
+                            first.family().bits()
+                                    - MatchKeys.prefix(entry, text).prefixLength(),
+                            32);
+        } else if (ends.length == 2) {
+            count = entry.address(ends[1].matches(".*[.:].*") ? ends[1] : ends[0].replaceFirst("[^.:]*$", ends[1]))
+                            .low()
+                    - first.low()
+                    + 1;
+        }
+        if (count < 1 || count > MAX_RANGE) {
+            throw new Unsupported("Weir lists each address, and this range is empty or has more than " + MAX_RANGE
+                    + "; name those that are used");
+        }
+        return LongStream.range(0, count)
+                .mapToObj(i -> new IpAddress(first.family(), first.high(), first.low() + i))
+                .toList();
+    }
+}

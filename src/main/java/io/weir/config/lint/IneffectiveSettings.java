@@ -1,0 +1,329 @@
+package io.weir.config.lint;
+
+import io.weir.config.edn.ConfigFinding;
+import io.weir.config.edn.ConfigFindings;
+import io.weir.config.edn.Edn;
+import io.weir.config.edn.Lines;
+import io.weir.config.edn.Paths;
+import io.weir.config.schema.AddressText;
+import io.weir.config.schema.EnumKeywords;
+import io.weir.model.Announce;
+import io.weir.model.Desired;
+import io.weir.model.Destination;
+import io.weir.model.Encapsulation;
+import io.weir.model.Group;
+import io.weir.model.HealthCheck;
+import io.weir.model.IpAddress;
+import io.weir.model.Mode;
+import io.weir.model.Protocol;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
+import io.weir.model.Rules;
+import io.weir.model.Target;
+import io.weir.model.TargetOptions;
+import io.weir.model.WebOrigin;
+import io.weir.model.WhenNoName;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Finds what a valid configuration says and what has no effect, or probably another one than was meant. */
+public final class IneffectiveSettings {
+
+    /** Sections that do nothing unless they are switched on. */
+    private static final List<String> SWITCHED =
+            List.of("metrics", "admin-api", "access-log", "cluster", "circuit-breaker");
+
+    private static final String NEVER =
+            " is never made: write :health-check-enabled true under :settings, or give the proxy a :health-check";
+
+    private static final int NEAR_MISS = 10;
+
+    private static final String NO_HELLO = "does nothing without :sni-routes, because no hello is read";
+    private static final String NO_SOURCE = "does nothing without :mode :full-nat, :hairpin true or a tunnel";
+
+    private final Desired desired;
+    private final Lines lines;
+    private final ConfigFindings findings = new ConfigFindings();
+
+    /** Whether targets are checked at all. */
+    private final boolean enabled;
+
+    private IneffectiveSettings(Desired desired, Lines lines) {
+        this.desired = desired;
+        this.lines = lines;
+        this.enabled = desired.settings().control().health().enabled();
+    }
+
+    /** @param hosts the host names, by path */
+    public static List<ConfigFinding> in(Desired desired, Map<String, String> hosts, Lines lines) {
+        IneffectiveSettings found = new IneffectiveSettings(desired, lines);
+        found.sections();
+        found.checks();
+        found.helloKeys();
+        found.sourceKeys();
+        found.localClients();
+        found.poolKeys();
+        found.origins();
+        found.metricsPath();
+        hosts.forEach(found::name);
+        return found.findings.errors();
+    }
+
+    /** A listener takes UDP unless it says otherwise, so HTTP/3 passes its SNI routes without anyone having asked for that. */
+    public static Stream<String> quicNotes(Desired desired) {
+        return desired.proxies().stream()
+                .filter(proxy -> !proxy.sniRoutes().isEmpty()
+                        && proxy.listen().protocols().contains(Protocol.UDP))
+                .map(proxy ->
+                        "proxy '" + proxy.name() + "' also takes UDP, where no server name is read: QUIC (HTTP/3) goes"
+                                + " to its source routes and default target. If they do not serve all names, write"
+                                + " :protocols [:tcp] under :listen");
+    }
+
+    /** Weights that nearly sum to 100 were probably meant as percentages, and one of them is mistyped. */
+    public static Stream<String> weightNotes(Desired desired) {
+        return desired.proxies().stream()
+                .flatMap(
+                        proxy -> proxy.groups()
+                                .map(group -> group.targets().stream()
+                                        .filter(target -> !group.options(target).backup())
+                                        .map(Target::weight)
+                                        .toList())
+                                .filter(weights -> weights.stream().distinct().count() > 1)
+                                .flatMap(
+                                        weights -> Rules.wrongSum(weights).stream()
+                                                .filter(sum -> Math.abs(sum - 100) <= NEAR_MISS)
+                                                .mapToObj(
+                                                        sum -> "proxy '" + proxy.name() + "' has the weights " + weights
+                                                                + ", which sum to " + sum
+                                                                + ": they count relative to each other. If they are meant as percentages, correct one")))
+                .distinct();
+    }
+
+    private void poolKeys() {
+        for (int i = 0; i < desired.proxies().size(); i++) {
+            Proxy proxy = desired.proxies().get(i);
+            String path = Paths.item("proxies", i);
+            boolean hasTcp = proxy.listen().protocols().contains(Protocol.TCP);
+            if (proxy.groups()
+                    .flatMap(group -> group.options().values().stream())
+                    .noneMatch(TargetOptions::backup)) {
+                unused(path, "without a target with :backup true", "min-targets", "use-backups", "failback");
+            } else if (!proxy.isChecked(desired.settings())) {
+                tell(path, "nothing tells its backups when to take over: give it a :health-check");
+            }
+            if (!hasTcp) {
+                unused(path, "in a proxy that takes no TCP", "retries", "on-unhealthy", "connection-timeout-sec");
+            }
+            if (!proxy.listen().protocols().contains(Protocol.UDP)) {
+                unused(path, "in a proxy that takes no UDP", "udp-timeout-sec");
+            }
+            if (!proxy.isChecked(desired.settings())) {
+                unused(path, "without a :health-check", "notify");
+            } else if (!hasTcp
+                    && proxy.groups()
+                            .flatMap(group -> group.targets().stream())
+                            .map(target -> target.healthCheck().orElse(proxy.healthDefaults(desired.settings())))
+                            .anyMatch(check -> check.needsPort()
+                                    && !Set.of(HealthCheck.Type.UDP, HealthCheck.Type.DNS)
+                                            .contains(check.type())
+                                    && check.port().isEmpty())) {
+                tell(
+                        path,
+                        "takes only UDP, but its targets are checked by TCP on the same port: write :health-check {:type :udp}, :dns or :ping, or the :port that takes TCP");
+            }
+        }
+    }
+
+    private void unused(String proxy, String when, String... keys) {
+        for (String key : keys) {
+            if (!(lines.at(Paths.key(proxy, key)) instanceof Edn.Nil)) {
+                tell(Paths.key(proxy, key), "does nothing " + when);
+            }
+        }
+    }
+
+    private void tell(String path, String message) {
+        findings.add(path, lines.of(path), message);
+    }
+
+    private void sections() {
+        SWITCHED.forEach(name -> section(Paths.key("settings", name)));
+        boolean breakers = desired.settings()
+                .control()
+                .circuitBreaker()
+                .filter(breaker -> breaker.enabled())
+                .isPresent();
+        for (int i = 0; i < desired.proxies().size() && !breakers; i++) {
+            section(Paths.key(Paths.item("proxies", i), "circuit-breaker"));
+        }
+    }
+
+    /** A section without the switch. One that says {@code :enabled false} is off on purpose. */
+    private void section(String path) {
+        if (lines.at(path) instanceof Edn.Table table
+                && !table.entries().isEmpty()
+                && table.find("enabled").isEmpty()) {
+            tell(path, "does nothing without :enabled true");
+        }
+    }
+
+    private void helloKeys() {
+        for (int i = 0; i < desired.proxies().size(); i++) {
+            Proxy proxy = desired.proxies().get(i);
+            String path = Paths.item("proxies", i);
+            if (proxy.sniRoutes().isEmpty()) {
+                proxy.option(ProxyOption.HELLO_TIMEOUT)
+                        .ifPresent(_ -> tell(Paths.key(path, "hello-timeout-ms"), NO_HELLO));
+                if (proxy.option(ProxyOption.WHEN_NO_NAME) == WhenNoName.REJECT) {
+                    tell(Paths.key(path, "when-no-name"), NO_HELLO);
+                }
+            }
+        }
+    }
+
+    private void localClients() {
+        for (int i = 0; i < desired.proxies().size(); i++) {
+            Proxy proxy = desired.proxies().get(i);
+            boolean hasKey = proxy.option(ProxyOption.LOCAL_CLIENTS);
+            boolean takesLoopback = proxy.listen().addresses().stream().anyMatch(IpAddress::isLoopback)
+                    || (hasKey && proxy.listen().address().isEmpty());
+            if (takesLoopback
+                    && proxy.option(ProxyOption.MODE) == Mode.NAT
+                    && !proxy.translatesSource()
+                    && !proxy.groups()
+                            .flatMap(group -> group.targets().stream())
+                            .allMatch(IneffectiveSettings::isLoopback)) {
+                tell(
+                        Paths.key(Paths.item("proxies", i), hasKey ? "local-clients" : "listen"),
+                        "with :mode :nat, clients of 127.0.0.1 and ::1 reach only targets on a loopback address: write :hairpin true");
+            }
+        }
+    }
+
+    private static boolean isLoopback(Target target) {
+        return target.destination() instanceof Destination.Fixed fixed
+                && fixed.endpoint().address().isLoopback();
+    }
+
+    private void sourceKeys() {
+        for (int i = 0; i < desired.proxies().size(); i++) {
+            Proxy proxy = desired.proxies().get(i);
+            String path = Paths.item("proxies", i);
+            if (!proxy.translatesSource()
+                    && !proxy.hasTunnel()
+                    && proxy.option(ProxyOption.SOURCE_ADDRESSES).isPresent()) {
+                tell(Paths.key(path, "source-addresses"), NO_SOURCE);
+            }
+            if (proxy.directReturn().isEmpty() && proxy.option(ProxyOption.ENCAPSULATION) != Encapsulation.NONE) {
+                tell(Paths.key(path, "encapsulation"), "does nothing without :mode :dsr");
+            }
+            if (proxy.option(ProxyOption.ENCAPSULATION) != Encapsulation.GUE
+                    && !proxy.option(ProxyOption.GUE_PORT).equals(ProxyOption.GUE_PORT.defaultValue())) {
+                tell(Paths.key(path, "gue-port"), "does nothing without :encapsulation :gue");
+            }
+            if (proxy.option(ProxyOption.ANNOUNCE) != Announce.ALWAYS
+                    && !(desired.settings().bgp().enabled()
+                            && proxy.listen().address().isPresent())) {
+                tell(
+                        Paths.key(path, "announce"),
+                        "does nothing without the listener's :address and :bgp {:enabled true} in the settings");
+            }
+            if (proxy.option(ProxyOption.HAIRPIN) && proxy.directReturn().isPresent()) {
+                tell(
+                        Paths.key(path, "hairpin"),
+                        "does nothing in :mode :dsr, where targets answer all clients directly");
+            }
+            if (proxy.option(ProxyOption.HAIRPIN) && proxy.option(ProxyOption.MODE) == Mode.FULL_NAT) {
+                tell(
+                        Paths.key(path, "hairpin"),
+                        "does nothing in :mode :full-nat, where all clients get a source address");
+            }
+        }
+        if (!desired.settings().sourceAddresses().isEmpty()
+                && desired.proxies().stream().noneMatch(Proxy::translatesSource)) {
+            tell("settings.source-addresses", NO_SOURCE);
+        }
+    }
+
+    private void origins() {
+        List<String> origins =
+                desired.settings().control().adminApi().allowedOrigins().orElse(List.of());
+        for (int i = 0; i < origins.size(); i++) {
+            if (!origins.get(i).equals("*")
+                    && WebOrigin.canonical(origins.get(i)).isEmpty()) {
+                tell(
+                        Paths.item("settings.admin-api.allowed-origins", i),
+                        "matches no web page: write the scheme, one host and its port alone, as in \"https://example.com:8443\"");
+            }
+        }
+    }
+
+    /** A request's path is compared after it has been decoded and normalised. */
+    private void metricsPath() {
+        if (desired.settings().control().metrics().path().matches(".*([?#;]|%\\p{XDigit}{2}|//|/\\.\\.?(/|$)).*")) {
+            tell("settings.metrics.path", "matches no request: write a plain path, as in \"/metrics\"");
+        }
+    }
+
+    private void checks() {
+        boolean offOnPurpose = !(lines.at("settings.health-check-enabled") instanceof Edn.Nil);
+        if (!enabled
+                && !offOnPurpose
+                && desired.proxies().stream().noneMatch(proxy -> proxy.isChecked(desired.settings()))
+                && lines.at("settings.health-check-defaults") instanceof Edn.Table) {
+            tell("settings.health-check-defaults", "a check by these" + NEVER);
+        }
+        for (int i = 0; i < desired.proxies().size(); i++) {
+            Proxy proxy = desired.proxies().get(i);
+            String path = Paths.item("proxies", i);
+            proxy.option(ProxyOption.HEALTH_CHECK)
+                    .ifPresent(check -> onlyOfHttp(Paths.key(path, "health-check"), check.type()));
+            checks(Paths.key(path, "default-target"), proxy, proxy.defaultGroup());
+            for (int j = 0; j < proxy.sourceRoutes().size(); j++) {
+                String route = Paths.item(Paths.key(path, "source-routes"), j);
+                checks(lines.groupOf(route), proxy, proxy.sourceRoutes().get(j).group());
+            }
+            for (int j = 0; j < proxy.sniRoutes().size(); j++) {
+                String route = Paths.item(Paths.key(path, "sni-routes"), j);
+                checks(lines.groupOf(route), proxy, proxy.sniRoutes().get(j).group());
+            }
+        }
+    }
+
+    private void checks(String path, Proxy proxy, Group group) {
+        boolean isVector = lines.at(path) instanceof Edn.Vector;
+        for (int i = 0; i < group.targets().size(); i++) {
+            Optional<HealthCheck> check = group.targets().get(i).healthCheck();
+            String place = Paths.key(isVector ? Paths.item(path, i) : path, "health-check");
+            if (check.isPresent()
+                    && !proxy.isChecked(desired.settings())
+                    && check.get().type() != HealthCheck.Type.NONE) {
+                tell(place, "this check" + NEVER);
+                return; // once for each group, because all its targets usually have the same check
+            }
+            check.ifPresent(found -> onlyOfHttp(place, found.type()));
+        }
+    }
+
+    /** Without {@code :type :http}, a path is never asked for. */
+    private void onlyOfHttp(String check, HealthCheck.Type type) {
+        if (type == HealthCheck.Type.HTTP || type == HealthCheck.Type.HTTPS || type == HealthCheck.Type.NONE) {
+            return;
+        }
+        for (String key : List.of("path", "expected-codes")) {
+            if (!(lines.at(Paths.key(check, key)) instanceof Edn.Nil)) {
+                tell(Paths.key(check, key), "a check of :type :" + EnumKeywords.of(type) + " has none: write :type :http");
+            }
+        }
+    }
+
+    private void name(String path, String host) {
+        if (AddressText.isMistyped(host)) {
+            tell(path, host + " is taken for a host name; if an address is meant, correct it");
+        }
+    }
+}

@@ -1,0 +1,40 @@
+package io.weir.dataplane.abi;
+
+import io.weir.model.Flow;
+import io.weir.model.IpAddress;
+
+/**
+ * The bucket in which a client's flows stand, as {@code flow_home} of {@code bpf/flow/table.h} computes it.
+ *
+ * @param buckets in the table
+ * @param key the secret of the table
+ */
+public record FlowBuckets(int buckets, long key) {
+
+    private static final long MIX = 0xbf58476d1ce4e5b9L;
+    private static final long FINISH = 0x94d049bb133111ebL;
+
+    public int bucket(Flow.Peer client, int protocol) {
+        IpAddress address = client.address();
+        boolean v4 = address.family() == IpAddress.Family.V4;
+        long first = v4 ? address.low() : address.high() >>> 32;
+        long port = Short.toUnsignedLong(Short.reverseBytes((short) client.port()));
+        long hash = mix(key, word(first) << 32 | port << 8 | protocol);
+        if (!v4) {
+            hash = mix(hash, word(address.high()) << 32 | word(address.low() >>> 32));
+            hash = mix(hash, word(address.low()));
+        }
+        return (int) ((hash * FINISH >>> 32) * buckets >>> 32);
+    }
+
+    /** As {@code hash_mix} of {@code bpf/packet/hash.h}. */
+    public static long mix(long hash, long word) {
+        long mixed = (hash ^ word) * MIX;
+        return mixed ^ mixed >>> 32;
+    }
+
+    /** Four bytes of an address as the data path reads them from memory. */
+    private static long word(long address) {
+        return Integer.toUnsignedLong(Integer.reverseBytes((int) address));
+    }
+}

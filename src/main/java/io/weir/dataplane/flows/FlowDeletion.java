@@ -1,0 +1,28 @@
+package io.weir.dataplane.flows;
+
+import io.weir.dataplane.abi.FlowCommandAbi;
+import io.weir.model.Flow;
+import java.util.List;
+
+/** Ends flows by order, so that user space never writes to the flow table, and no end is counted twice. */
+public final class FlowDeletion {
+
+    private final FlowCommands orders;
+
+    public FlowDeletion(FlowCommands orders) {
+        this.orders = orders;
+    }
+
+    /** Returns when they have ended. */
+    public void end(List<Flow> flows) {
+        orders.runAll(flows, (flow, order) -> {
+            FlowCommandCodec.writeEnds(
+                    order,
+                    flow.client(),
+                    flow.vip(),
+                    flow.target(),
+                    flow.protocol().number());
+            FlowCommandAbi.FlowOrder.WORK.set(order, FlowCommandAbi.ORDER_END);
+        });
+    }
+}

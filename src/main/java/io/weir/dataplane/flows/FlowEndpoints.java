@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.dataplane.flows;
+
+import io.weir.dataplane.abi.Addresses;
+import io.weir.dataplane.abi.DiagnosisAbi;
+import io.weir.dataplane.abi.Field;
+import io.weir.dataplane.abi.Reason;
+import io.weir.model.Flow;
+import io.weir.model.IpAddress;
+import io.weir.model.Protocol;
+import java.lang.foreign.MemorySegment;
+import java.time.Instant;
+import java.util.Optional;
+
+/** A {@code struct flow_ends}, valid as long as its memory. */
+record FlowEndpoints(MemorySegment struct) {
+
+    IpAddress.Family family() {
+        return Addresses.family(DiagnosisAbi.FlowEnds.FAMILY.getInt(struct));
+    }
+
+    Protocol protocol() {
+        return Protocol.ofNumber(DiagnosisAbi.FlowEnds.PROTOCOL.getInt(struct));
+    }
+
+    Flow.Peer client() {
+        return peer(DiagnosisAbi.FlowEnds.CLIENT, DiagnosisAbi.FlowEnds.CLIENT_PORT, family());
+    }
+
+    Flow.Peer vip() {
+        return peer(DiagnosisAbi.FlowEnds.VIP, DiagnosisAbi.FlowEnds.VIP_PORT, family());
+    }
+
+    Optional<Flow.Peer> target() {
+        return DiagnosisAbi.FlowEnds.TARGET_PORT.getInt(struct) == 0
+                ? Optional.empty()
+                : Optional.of(peer(
+                        DiagnosisAbi.FlowEnds.TARGET,
+                        DiagnosisAbi.FlowEnds.TARGET_PORT,
+                        Addresses.family(DiagnosisAbi.FlowEnds.TARGET_FAMILY.getInt(struct))));
+    }
+
+    Optional<Integer> proxy() {
+        return Optional.of(DiagnosisAbi.FlowEnds.PROXY.getInt(struct))
+                .filter(number -> number != DiagnosisAbi.NO_PROXY);
+    }
+
+    Flow.Peer peer(Field address, Field port, IpAddress.Family family) {
+        return new Flow.Peer(Addresses.read(struct, address, family), port.getInt(struct));
+    }
+
+    /** The reason in a field of the struct that begins with these ends. */
+    Optional<Reason> reason(Field field) {
+        return Optional.of(Reason.values()[field.getInt(struct)]).filter(reason -> reason != Reason.NONE);
+    }
+
+    /** The time in a field of that struct, which has it by the monotonic clock. */
+    Instant time(Field field) {
+        return Instant.now().plusNanos(field.get(struct) - System.nanoTime());
+    }
+}

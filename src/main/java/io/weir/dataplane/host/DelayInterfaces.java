@@ -1,0 +1,70 @@
+package io.weir.dataplane.host;
+
+import io.weir.linux.net.NetworkInterfaces;
+import io.weir.linux.net.RateLimitedVeth;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.stream.Stream;
+import java.util.zip.CRC32;
+
+/** The pairs of interfaces that a data path adds to the host, one for each {@link io.weir.dataplane.attach.PacketDelayLoop}, and one for routes. */
+public enum DelayInterfaces {
+    FRAGMENTS(0),
+    TICK(2),
+    /** Stays switched off. Routes are looked up in its name, see {@code fib_lookup} in {@code bpf/output/next_hop.h}. */
+    ROUTES(4);
+
+    /** The kind of record for these interfaces. */
+    static final String KIND = "waiting-line";
+
+    /** Never reached: the data path lets 512 fragments wait, and none is larger than 64 KiB. */
+    private static final int ROOM = 64 << 20;
+
+    /** The number at the end of the first interface's name. The second interface has the next one. */
+    private final int number;
+
+    DelayInterfaces(int number) {
+        this.number = number;
+    }
+
+    /** Records and creates the pair, or takes over that of an earlier process. */
+    public RateLimitedVeth open(HostRecord record, int roundsPerSecond) {
+        record.add(List.of(new HostRecord.Entry(KIND, name(record, number), "")));
+        return RateLimitedVeth.open(name(record, number), name(record, number + 1), roundsPerSecond, ROOM);
+    }
+
+    /** Records and creates a pair whose first interface forwards, unless there is one. Returns the index of that interface. */
+    public int openForwarding(HostRecord record) {
+        String name = name(record, number);
+        if (NetworkInterfaces.index(name).isEmpty() || !Sysctls.forwards(name)) {
+            record.add(List.of(new HostRecord.Entry(KIND, name, "")));
+            RateLimitedVeth.remove(name);
+            Sysctls.createForwarding(name, () -> RateLimitedVeth.create(name, name(record, number + 1)));
+        }
+        return NetworkInterfaces.index(name).orElse(0);
+    }
+
+    /** Whether a record names an interface of its own data path. */
+    static boolean isPossible(HostRecord record, HostRecord.Entry entry) {
+        return Stream.of(values()).anyMatch(pair -> entry.subject().equals(name(record, pair.number)));
+    }
+
+    /** @return what was removed */
+    public static List<String> remove(HostRecord record) {
+        List<HostRecord.Entry> entries = record.entries(KIND);
+        entries.forEach(entry -> {
+            RateLimitedVeth.remove(entry.subject());
+            record.remove(entry);
+        });
+        return entries.stream()
+                .map(entry -> "removed the interface " + entry.subject())
+                .toList();
+    }
+
+    /** An interface name has at most 15 characters. Each data path of a host has its own pairs. */
+    private static String name(HostRecord record, int number) {
+        CRC32 path = new CRC32();
+        path.update(record.pinPath().toString().getBytes(StandardCharsets.UTF_8));
+        return "weir-%08x-".formatted(path.getValue()) + number;
+    }
+}

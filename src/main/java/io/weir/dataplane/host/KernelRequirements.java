@@ -1,0 +1,73 @@
+package io.weir.dataplane.host;
+
+import io.weir.linux.Errno;
+import io.weir.linux.KernelException;
+import io.weir.linux.PermissionAdvice;
+import java.util.Optional;
+
+/**
+ * Explains why a kernel refused the data path. Its version alone refuses nothing: some distributions add features of later kernels to old
+ * ones.
+ *
+ * @param version of the kernel
+ * @param architecture Java's name: {@code amd64}, {@code aarch64}
+ */
+public record KernelRequirements(KernelVersion version, String architecture) {
+
+    private static final KernelVersion OLDEST = new KernelVersion(5, 15);
+
+    /** The first arm64 kernel whose JIT supports compare-and-exchange, which all objects need. */
+    private static final KernelVersion OLDEST_ARM64 = new KernelVersion(5, 18);
+
+    /** The end of the verifier's message about a timer in an interpreted program. */
+    private static final String INTERPRETED = "not allowed in non-JITed programs";
+
+    public static KernelRequirements ofThisHost() {
+        return new KernelRequirements(KernelVersion.running(), System.getProperty("os.arch", ""));
+    }
+
+    /** The missing feature and what to do. Empty if the refusal has another reason. */
+    public Optional<String> unmet(KernelException refused) {
+        if (!isAboutTheKernel(refused)) {
+            return Optional.empty();
+        }
+        return tooOld().or(() -> refused.log().contains(INTERPRETED)
+                ? Optional.of("this kernel's BPF JIT is off: run 'sysctl net.core.bpf_jit_enable=1'")
+                : refusedProgram(refused));
+    }
+
+    /** Without CAP_PERFMON, every kernel's verifier refuses the programs. */
+    private Optional<String> refusedProgram(KernelException refused) {
+        return refused.program()
+                .filter(_ -> PermissionAdvice.hasCapabilities())
+                .map(program -> "this kernel, " + version + ", refuses the program " + program + " ("
+                        + refused.errorName()
+                        + "): install a newer weir, or boot another kernel; Linux 6.1 and 6.12 are tested");
+    }
+
+    /** What a kernel of this version lacks unless its distribution has added it, and what to do. */
+    public Optional<String> tooOld() {
+        if (architecture.equals("aarch64") && isOlderThan(OLDEST_ARM64)) {
+            return Optional.of("this arm64 kernel, " + version
+                    + ", has no compare-and-exchange in its BPF JIT: install Linux " + OLDEST_ARM64 + " or newer");
+        }
+        if (isOlderThan(OLDEST)) {
+            return Optional.of(
+                    "this kernel, " + version + ", lacks what weir needs: install Linux " + OLDEST + " or newer");
+        }
+        return Optional.empty();
+    }
+
+    /** Whether the kernel's version may be the reason, and not missing privileges, missing memory or another program. */
+    private static boolean isAboutTheKernel(KernelException refused) {
+        return refused.errno() != Errno.EPERM
+                && switch (refused.category()) {
+                    case NO_MEMORY, BUSY, EXISTS -> false;
+                    default -> true;
+                };
+    }
+
+    private boolean isOlderThan(KernelVersion wanted) {
+        return !version.atLeast(wanted.major(), wanted.minor());
+    }
+}

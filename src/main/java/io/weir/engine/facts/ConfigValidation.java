@@ -1,0 +1,168 @@
+package io.weir.engine.facts;
+
+import io.weir.engine.RefusedException;
+import io.weir.engine.RefusedException.Reason;
+import io.weir.model.Alignment;
+import io.weir.model.Contradiction;
+import io.weir.model.Contradiction.Listener;
+import io.weir.model.Contradiction.Listener.Place;
+import io.weir.model.Desired;
+import io.weir.model.Heap;
+import io.weir.model.HeapNeed.AddressRoom;
+import io.weir.model.PoolRules;
+import io.weir.model.Protocol;
+import io.weir.model.Proxy;
+import io.weir.model.Rules;
+import io.weir.model.SourceRoute;
+import io.weir.model.SourceRoute.Source;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+/** Refuses a configuration that contradicts itself or that this node cannot carry out. Reports the first problem. */
+final class ConfigValidation {
+
+    private ConfigValidation() {}
+
+    /**
+     * @param state the state before; proxies that it has already are not checked again
+     * @throws RefusedException with the first problem
+     */
+    static Desired checked(Desired desired, State state) {
+        List<Proxy> before = state.desired().map(Desired::proxies).orElse(List.of());
+        int[] positions = Alignment.of(before, desired.proxies());
+        List<Proxy> fresh = IntStream.range(0, positions.length)
+                .filter(i -> positions[i] < 0)
+                .mapToObj(desired.proxies()::get)
+                .toList();
+        Set<Proxy> unseen = Collections.newSetFromMap(new IdentityHashMap<>());
+        unseen.addAll(fresh);
+        Map<String, Proxy> named = named(fresh, before);
+        fresh.forEach(ConfigValidation::refuseSniWithoutTcp);
+        refuseAgainstPoolRules(desired, state, unseen);
+        Rules.check(
+                desired.proxies(),
+                desired.settings(),
+                proxy -> Optional.ofNullable(unseen.contains(proxy) ? named.get(proxy.name()) : proxy),
+                contradiction -> {
+                    throw refusal(contradiction, desired.proxies());
+                });
+        fresh.forEach(proxy -> refuseUnresolved(proxy, Optional.ofNullable(named.get(proxy.name())), state.observed()));
+        if (fresh.stream().anyMatch(proxy -> proxy.names().findAny().isPresent())) {
+            refuseTooManyAddresses(desired, state.observed());
+        }
+        return desired;
+    }
+
+    private static void refuseTooManyAddresses(Desired desired, Observed observed) {
+        AddressRoom room = AddressRoom.of(desired, Heap.LIMIT);
+        long need = observed.names().entrySet().stream()
+                .mapToLong(name -> room.need(name.getKey(), name.getValue().size()))
+                .sum();
+        if (need > room.bytes()) {
+            throw new RefusedException(Reason.NO_ROOM, room.shortage(need));
+        }
+    }
+
+    /** The previous proxies that have the same names as these. */
+    private static Map<String, Proxy> named(List<Proxy> fresh, List<Proxy> before) {
+        Set<String> names = new HashSet<>();
+        fresh.forEach(proxy -> names.add(proxy.name()));
+        Map<String, Proxy> named = new HashMap<>();
+        before.stream().filter(proxy -> names.contains(proxy.name())).forEach(proxy -> named.put(proxy.name(), proxy));
+        return named;
+    }
+
+    private static void refuseSniWithoutTcp(Proxy proxy) {
+        if (!proxy.sniRoutes().isEmpty() && !proxy.listen().protocols().contains(Protocol.TCP)) {
+            throw new RefusedException(
+                    Reason.INVALID_ROUTE, "proxy '" + proxy.name() + "' takes no TCP; TLS names come with TCP only");
+        }
+    }
+
+    /** A known proxy is checked again only if its verdict may depend on others, or on commands that have changed. */
+    private static void refuseAgainstPoolRules(Desired desired, State state, Set<Proxy> fresh) {
+        boolean hasSameSettings = state.desired()
+                .filter(before -> before.settings() == desired.settings())
+                .isPresent();
+        PoolRules rules = new PoolRules(desired.settings());
+        for (Proxy proxy : desired.proxies()) {
+            if (!hasSameSettings || fresh.contains(proxy) || PoolRules.dependsOnOthers(proxy)) {
+                rules.violations(proxy).stream().findFirst().ifPresent(found -> {
+                    throw new RefusedException(Reason.INVALID_GROUP, "proxy '" + proxy.name() + "': " + found.text());
+                });
+            }
+        }
+    }
+
+    private static void refuseUnresolved(Proxy proxy, Optional<Proxy> before, Observed observed) {
+        List<SourceRoute> routes = proxy.sourceRoutes();
+        int[] positions = Alignment.of(before.map(Proxy::sourceRoutes).orElse(List.of()), routes);
+        Map<String, String> unresolved = new LinkedHashMap<>();
+        for (int i = 0; i < positions.length; i++) {
+            Source source = routes.get(i).source();
+            // An entry with no addresses marks a name that may stay unresolved.
+            if (positions[i] < 0
+                    && source instanceof Source.Host host
+                    && !observed.names().containsKey(host.name())) {
+                unresolved.put(source.text(), "proxy '" + proxy.name() + "': no address is known for " + source.text());
+            }
+        }
+        if (!unresolved.isEmpty()) {
+            throw RefusedException.unresolved(unresolved);
+        }
+    }
+
+    private static RefusedException refusal(Contradiction contradiction, List<Proxy> proxies) {
+        String proxy = "proxy '" + proxies.get(contradiction.proxy()).name() + "'";
+        return switch (contradiction) {
+            case Contradiction.NameTaken _ ->
+                new RefusedException(Reason.DUPLICATE_NAME, "there is a " + proxy + " already");
+            case Contradiction.ListenerTaken taken ->
+                new RefusedException(
+                        Reason.LISTENER_CONFLICT,
+                        "proxies '" + proxies.get(taken.first()).name() + "' and '"
+                                + proxies.get(taken.proxy()).name() + "' both listen on " + text(taken.listener()));
+            case Contradiction.RouteUnreachable route ->
+                new RefusedException(
+                        Reason.INVALID_ROUTE,
+                        proxy + ": clients from " + route.source().text()
+                                + " never reach the VIP, which is of the other family");
+            case Contradiction.SourceTaken taken ->
+                new RefusedException(
+                        Reason.DUPLICATE_ROUTE,
+                        proxy + " has two routes for " + taken.source().text());
+            case Contradiction.SniNameTaken taken ->
+                new RefusedException(
+                        Reason.DUPLICATE_ROUTE,
+                        proxy + " would have two routes for " + taken.hostname() + "; replace the first, or remove it");
+            case Contradiction.WrongSum _ -> throw new IllegalStateException("weights are relative");
+            case Contradiction.TargetTwice _ ->
+                new RefusedException(Reason.INVALID_GROUP, proxy + " has a target twice in one group");
+            case Contradiction.FamilyUnserved unserved ->
+                new RefusedException(
+                        Reason.INVALID_GROUP, proxy + ": no target is of its clients' family, " + unserved.clients());
+            case Contradiction.LinkLocal target ->
+                new RefusedException(Reason.INVALID_GROUP, proxy + ": " + target.text());
+            case Contradiction.NoPort target ->
+                new RefusedException(Reason.INVALID_GROUP, proxy + ": " + target.text());
+            case Contradiction.Loopback target ->
+                new RefusedException(Reason.INVALID_GROUP, proxy + ": " + target.text());
+        };
+    }
+
+    private static String text(Listener listener) {
+        String place = switch (listener.place()) {
+            case Place.Vip(var address) -> address.toString();
+            case Place.Interface(String name) -> name;
+        };
+        return place + " " + listener.protocol() + " " + listener.portsText();
+    }
+}

@@ -1,0 +1,21 @@
+package io.weir.engine.image;
+
+import io.weir.engine.DataplaneException;
+import io.weir.engine.Tally;
+import java.util.Map;
+import java.util.Set;
+
+/** Port: the counters of targets, for circuit breakers. */
+@FunctionalInterface
+public interface TargetCounters {
+
+    /** A data path that counts nothing. */
+    TargetCounters NONE = targets -> Map.of();
+
+    /**
+     * @param targets their indices
+     * @return counters by index; unknown targets are absent
+     * @throws DataplaneException if the counters cannot be read
+     */
+    Map<Integer, Tally> tallies(Set<Integer> targets);
+}

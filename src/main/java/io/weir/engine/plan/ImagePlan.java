@@ -1,0 +1,66 @@
+package io.weir.engine.plan;
+
+import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.engine.facts.State;
+import io.weir.engine.image.Image;
+import io.weir.model.Proxy;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * The planned image and its intermediate results. The next plan reuses the results of all parts of the configuration that are
+ * still the same objects, so its cost depends on the size of the change.
+ *
+ * @param basis the state it was derived from
+ * @param parts of each proxy, in the order of the config
+ * @param replies the interfaces by which replies of targets arrive
+ * @param retirements the interfaces that stay attached for the connections of former listeners
+ */
+public record ImagePlan(
+        Image image, Ids ids, State basis, List<ProxyPart> parts, ReplyPaths replies, Retirements retirements) {
+
+    /** The starting point after a start, from the maps that were read back. */
+    public static ImagePlan recovered(Image image, int highestProxy, long now) {
+        return new ImagePlan(
+                image,
+                Ids.recovered(image, highestProxy, now),
+                State.UNKNOWN,
+                List.of(),
+                ReplyPaths.UNKNOWN,
+                Retirements.recovered(image, now));
+    }
+
+    /** The proxies with their planned weights. */
+    public Stream<ProxyStatus> statuses() {
+        return parts.stream().map(ProxyPart::status);
+    }
+
+    boolean isRecovered() {
+        return basis == State.UNKNOWN;
+    }
+
+    /** What was observed since this plan. */
+    ObservedChanges since(State state) {
+        return ObservedChanges.between(basis, state);
+    }
+
+    /** Whether the data path holds exactly this plan. Then no other number is in use there. */
+    boolean isInstalled(Image installed) {
+        return !isRecovered()
+                && installed.targets() == image.targets()
+                && installed.groups() == image.groups()
+                && installed.services() == image.services()
+                && installed.routes() == image.routes();
+    }
+
+    /** The parts that the changes do not affect, by the identity of their proxy. */
+    Map<Proxy, ProxyPart> partsThatHold(ObservedChanges difference) {
+        Map<Proxy, ProxyPart> holding = new IdentityHashMap<>(parts.size());
+        Predicate<Proxy> touched = difference.touched();
+        parts.stream().filter(part -> !touched.test(part.proxy())).forEach(part -> holding.put(part.proxy(), part));
+        return holding;
+    }
+}

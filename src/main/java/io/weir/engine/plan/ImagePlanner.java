@@ -1,0 +1,249 @@
+package io.weir.engine.plan;
+
+import io.weir.engine.RefusedException;
+import io.weir.engine.facts.State;
+import io.weir.engine.image.Image;
+import io.weir.engine.image.Image.GroupKey;
+import io.weir.engine.image.Image.Match;
+import io.weir.engine.image.Image.Parameters;
+import io.weir.engine.image.Image.ServiceKey;
+import io.weir.engine.plan.Ids.GroupKind;
+import io.weir.model.Desired;
+import io.weir.model.HashSeed;
+import io.weir.model.HashSeed.HashKey;
+import io.weir.model.Proxy;
+import io.weir.model.Settings;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * {@code image = derive(desired, observed, ids, now)}: plans the image. Pure, so that tests can read the plan of a configuration.
+ * An instance makes one plan: it reuses the parts of unchanged proxies, then new parts claim numbers and tables, then removed
+ * parts release theirs.
+ */
+public final class ImagePlanner {
+
+    /** The hash seed for the choice of a target, the same on all nodes. */
+    private static final int SEED = 0;
+
+    private final State state;
+    private final Desired desired;
+    private final ImagePlan previous;
+    private final Installed installed;
+    private final long now;
+    private final ObservedChanges difference;
+    private final boolean unchangedSince;
+    private final TargetNumbers targets;
+    private final TableNumbers tables;
+    private final GroupNumbers groups;
+    private final ProxyParts proxyParts;
+    private final List<ProxyPart> parts = new ArrayList<>();
+
+    private ImagePlanner(State state, ImagePlan previous, Installed installed, long now) {
+        this.state = state;
+        this.desired = state.desired().orElseThrow();
+        this.previous = previous;
+        this.installed = installed;
+        this.now = now;
+        this.difference = previous.since(state);
+        this.unchangedSince = previous.isInstalled(installed.image());
+        Image inMaps = unchangedSince ? Image.empty(installed.image().parameters()) : installed.image();
+        Ids ids = previous.ids();
+        this.targets = new TargetNumbers(ids.targets(), inMaps.targets().keySet());
+        this.tables = new TableNumbers(ids.tables(), inMaps.groups().values(), now, targets::index);
+        this.groups = new GroupNumbers(
+                ids.groups(),
+                numbers(inMaps),
+                previous.isRecovered() ? ids.groups().numbers().keySet() : Set.of(),
+                tables,
+                now);
+        this.proxyParts = new ProxyParts(state, difference, targets, tables);
+    }
+
+    private static Set<Integer> numbers(Image image) {
+        Set<Integer> numbers = new HashSet<>(image.usedGroups());
+        image.groups().keySet().forEach(key -> numbers.add(key.group()));
+        return numbers;
+    }
+
+    /**
+     * @param state complete ({@link State#isComplete})
+     * @param now milliseconds
+     * @throws RefusedException with {@code NO_ROOM} if a table of the data path cannot hold it
+     */
+    public static ImagePlan derive(State state, ImagePlan previous, Installed installed, long now) {
+        return new ImagePlanner(state, previous, installed, now).derivation();
+    }
+
+    private ImagePlan derivation() {
+        Map<Proxy, ProxyPart> holding = previous.partsThatHold(difference);
+        Map<String, Integer> proxies = ProxyNumbers.assign(state, holding, previous, installed);
+        claim(holding, proxies);
+        release();
+        switchGroups();
+        Set<GroupKey> goneSlices = groups.slices(groups.gone()).keySet();
+        groups.settle();
+        Set<Integer> goneTargets =
+                targets.settle(installed.idleTargets(), ReuseDelay.targetMs(desired.settings()), now);
+        ListenerPorts listenerPorts = ListenerPorts.of(desired, previous.ids(), installed, now);
+        listenerPorts.settle(proxyParts.proxies().added(), proxyParts.claimed(), goneTargets);
+        Ids ids = new Ids(
+                targets.done(),
+                tables.settled(),
+                groups.done(),
+                Ids.frozen(proxies),
+                ProxyNumbers.next(proxies, previous.ids()),
+                listenerPorts.done());
+        return derivation(ids, goneSlices, listenerPorts.changed());
+    }
+
+    /** Claims come before releases, so that a number that is still in use is never freed in between. */
+    private void claim(Map<Proxy, ProxyPart> holding, Map<String, Integer> proxies) {
+        Map<String, ProxyPart> changed = changed(holding);
+        for (Proxy proxy : desired.proxies()) {
+            ProxyPart part = holding.get(proxy);
+            if (part == null) {
+                int number = proxies.getOrDefault(proxy.name(), 0);
+                ProxyPart before = changed.remove(proxy.name());
+                part = before == null ? proxyParts.added(proxy, number) : proxyParts.changed(proxy, number, before);
+            }
+            parts.add(part);
+        }
+        changed.values().forEach(proxyParts::removed);
+        proxyParts
+                .proxies()
+                .added()
+                .forEach(part -> groups.claim(part.defaultGroup().kind()));
+        proxyParts
+                .routes()
+                .added()
+                .forEach(route ->
+                        route.keys().forEach(key -> groups.claim(route.group().kind())));
+    }
+
+    /** The parts of changed and removed proxies, by name. */
+    private Map<String, ProxyPart> changed(Map<Proxy, ProxyPart> holding) {
+        Set<ProxyPart> kept = Collections.newSetFromMap(new IdentityHashMap<>());
+        for (Proxy proxy : desired.proxies()) {
+            ProxyPart part = holding.get(proxy);
+            if (part != null) {
+                kept.add(part);
+            }
+        }
+        Map<String, ProxyPart> changed = new LinkedHashMap<>();
+        for (ProxyPart part : previous.parts()) {
+            if (!kept.contains(part)) {
+                changed.put(part.proxy().name(), part);
+            }
+        }
+        return changed;
+    }
+
+    private void release() {
+        proxyParts.groups().removed().forEach(group -> targets.release(group.targets()));
+        proxyParts
+                .proxies()
+                .removed()
+                .forEach(part -> groups.release(part.defaultGroup().kind()));
+        proxyParts
+                .routes()
+                .removed()
+                .forEach(route ->
+                        route.keys().forEach(key -> groups.release(route.group().kind())));
+    }
+
+    /** Finds which groups replace which. */
+    private void switchGroups() {
+        Map<ServiceKey, GroupKind> listeners = new HashMap<>();
+        Map<Match, GroupKind> routes = new HashMap<>();
+        for (ProxyPart part : unchangedSince ? proxyParts.proxies().added() : parts) {
+            part.listeners()
+                    .forEach(key -> listeners.put(key, part.defaultGroup().kind()));
+        }
+        Stream<RoutePart> heading = unchangedSince
+                ? proxyParts.routes().added().stream()
+                : parts.stream().flatMap(ProxyPart::allRoutes);
+        heading.forEach(route ->
+                route.keys().forEach(key -> routes.put(key, route.group().kind())));
+        for (ProxyPart part : proxyParts.proxies().removed()) {
+            int number = groups.of(part.defaultGroup().kind());
+            part.listeners().forEach(key -> groups.switches(number, Optional.ofNullable(listeners.get(key))));
+        }
+        for (RoutePart route : proxyParts.routes().removed()) {
+            route.keys()
+                    .forEach(key ->
+                            groups.switches(groups.of(route.group().kind()), Optional.ofNullable(routes.get(key))));
+        }
+        if (!unchangedSince) { // only the maps tell which listeners and routes use a number
+            for (Image image : List.of(previous.image(), installed.image())) {
+                image.services()
+                        .forEach((key, service) ->
+                                groups.switches(service.group(), Optional.ofNullable(listeners.get(key))));
+                image.routes()
+                        .forEach((key, route) -> groups.switches(route.group(), Optional.ofNullable(routes.get(key))));
+            }
+        }
+    }
+
+    private ImagePlan derivation(Ids ids, Set<GroupKey> goneSlices, BitSet changedPorts) {
+        ReplyPaths replies = ReplyPaths.of(state, previous, ids, targets.changed());
+        Map<String, Image.Hook> hooks = Hooks.wanted(state, replies, installed.image());
+        Retirements retirements = previous.retirements().next(state, ids.proxies(), hooks, installed, now);
+        hooks.putAll(retirements.hooks(state));
+        Parameters parameters = parameters(ListenerPorts.ranges(ids.listenerPorts()), retirements);
+        Image base = previous.isRecovered() ? Image.empty(parameters) : previous.image();
+        Set<Integer> changedTargets = new LinkedHashSet<>(targets.changed());
+        if (previous.isRecovered() || !difference.links().isEmpty()) {
+            ids.targets().endpoints().forEach((index, endpoint) -> {
+                if (previous.isRecovered() || difference.isScoped(endpoint)) {
+                    changedTargets.add(index);
+                }
+            });
+        }
+        BitSet allPorts = (BitSet) changedPorts.clone();
+        targets.changedPorts().forEach(allPorts::set);
+        if (previous.isRecovered()) {
+            ids.targets().ports().keySet().forEach(allPorts::set);
+            ids.listenerPorts().keySet().forEach(range -> allPorts.set(range.first(), range.last() + 1));
+        }
+        ImageEdit edit = new ImageEdit(base, ids, groups, proxyParts);
+        Image image = new Image(
+                edit.endpoints(state, changedTargets),
+                edit.slots(tables.touched()),
+                edit.slices(goneSlices),
+                edit.services(desired.settings()),
+                edit.routes(parts),
+                edit.ports(allPorts),
+                Ids.frozen(hooks),
+                parameters);
+        return new ImagePlan(image, ids, state, List.copyOf(parts), replies, retirements);
+    }
+
+    private Parameters parameters(long ranges, Retirements retirements) {
+        Settings settings = desired.settings();
+        Map<Integer, Integer> limits = new HashMap<>();
+        parts.forEach(part -> part.limits().forEach((index, limit) -> limits.merge(index, limit, Math::min)));
+        return new Parameters(
+                settings.timeouts(),
+                settings.keepsStatistics() || settings.control().cluster().sharesFlows(),
+                settings.keepsStatistics(),
+                SEED,
+                settings.control().rateLimits(),
+                ranges,
+                settings.guards().hashSeed().map(HashSeed::key).orElse(HashKey.NONE),
+                settings.guards().protectTargets() ? Hooks.listening(state) : Set.of(),
+                limits,
+                retirements.retiring());
+    }
+}

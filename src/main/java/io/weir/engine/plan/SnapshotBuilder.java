@@ -1,0 +1,145 @@
+package io.weir.engine.plan;
+
+import io.weir.engine.Snapshot;
+import io.weir.engine.Snapshot.HookStatus;
+import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.engine.Snapshot.Purpose;
+import io.weir.engine.Snapshot.TargetStatus;
+import io.weir.engine.facts.Event;
+import io.weir.engine.facts.State;
+import io.weir.engine.image.Dataplane;
+import io.weir.model.Desired;
+import io.weir.model.Endpoint;
+import io.weir.model.Proxy;
+import java.util.AbstractList;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.RandomAccess;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.ToIntFunction;
+
+/** Makes snapshots of the state. */
+public final class SnapshotBuilder {
+
+    private static final String RETIRING = "no listener is left; it is detached when its connections have ended";
+
+    private SnapshotBuilder() {}
+
+    /** The results of the hooks. */
+    public record HookOutcome(Map<String, Dataplane.Attachment> attached, Map<String, String> failures) {}
+
+    /** The parts of a snapshot that follow from the plan. The engine adds the others. */
+    public static Snapshot of(State state, ImagePlan derivation, HookOutcome outcome, Snapshot last) {
+        Desired desired = state.desired().orElseThrow();
+        Map<Integer, String> names = new HashMap<>();
+        derivation.parts().forEach(part -> names.put(part.number(), part.proxy().name()));
+        return new Snapshot(
+                last.generation(),
+                last.synchronised(),
+                Optional.of(desired.settings()),
+                derivation.parts().stream().map(ProxyPart::status).toList(),
+                hooks(state, derivation, outcome),
+                derivation.ids().targets().endpoints(),
+                Collections.unmodifiableMap(names),
+                state.conditions(),
+                last.lastError(),
+                last.errors(),
+                last.refusals());
+    }
+
+    static ProxyStatus proxy(
+            Proxy proxy,
+            int number,
+            GroupPart defaultGroup,
+            List<RoutePart.OfSource> routes,
+            List<RoutePart.OfName> sniRoutes) {
+        return new ProxyStatus(
+                proxy,
+                number,
+                defaultGroup.status(),
+                new Statuses<>(routes, RoutePart.OfSource::status),
+                new Statuses<>(sniRoutes, RoutePart.OfName::status));
+    }
+
+    /** A view without a copy: there may be ten thousand routes, of which one has changed. */
+    private static final class Statuses<P, S> extends AbstractList<S> implements RandomAccess {
+        private final List<P> parts;
+        private final Function<P, S> status;
+
+        Statuses(List<P> parts, Function<P, S> status) {
+            this.parts = parts;
+            this.status = status;
+        }
+
+        @Override
+        public S get(int index) {
+            return status.apply(parts.get(index));
+        }
+
+        @Override
+        public int size() {
+            return parts.size();
+        }
+    }
+
+    /** @param index of a target, 0 while it has none */
+    static List<TargetStatus> targets(GroupPlan plan, ToIntFunction<Endpoint> index) {
+        return plan.targets().stream()
+                .map(target -> new TargetStatus(
+                        target.target(),
+                        target.endpoint(),
+                        target.endpoint().map(index::applyAsInt).orElse(0),
+                        target.effective().weight(),
+                        target.effective().reason()))
+                .toList();
+    }
+
+    private static List<HookStatus> hooks(State state, ImagePlan derivation, HookOutcome outcome) {
+        Map<String, Set<Purpose>> purposes = Hooks.purposes(state, derivation.replies());
+        derivation.image().hooks().keySet().forEach(name -> purposes.putIfAbsent(name, Set.of()));
+        List<HookStatus> hooks = new ArrayList<>();
+        purposes.forEach((name, why) -> hooks.add(hook(name, why, state, outcome, derivation.retirements())));
+        return List.copyOf(hooks);
+    }
+
+    private static HookStatus hook(
+            String name, Set<Purpose> purposes, State state, HookOutcome outcome, Retirements retirements) {
+        int index = state.links()
+                .flatMap(links -> Optional.ofNullable(links.get(name)))
+                .map(Event.Link::index)
+                .orElse(0);
+        if (index == 0) {
+            Optional<Dataplane.Attachment> renamed =
+                    Optional.ofNullable(outcome.attached().get(name));
+            return new HookStatus(
+                    name,
+                    purposes,
+                    0,
+                    renamed.map(Dataplane.Attachment::mode),
+                    renamed.isPresent()
+                            ? "the interface has another name now: correct the configuration"
+                            : "there is no interface of this name");
+        }
+        if (Boolean.FALSE.equals(state.overrides().get(name))) {
+            return new HookStatus(name, purposes, index, Optional.empty(), "detached by the operator");
+        }
+        String failure = outcome.failures().get(name);
+        if (failure != null) {
+            return new HookStatus(name, purposes, index, Optional.empty(), failure);
+        }
+        Dataplane.Attachment attachment = outcome.attached().get(name);
+        return attachment == null
+                ? new HookStatus(name, purposes, index, Optional.empty(), "not attached yet")
+                : new HookStatus(
+                        name,
+                        purposes,
+                        index,
+                        Optional.of(attachment.mode()),
+                        retirements.since().containsKey(index) ? RETIRING : attachment.why());
+    }
+}

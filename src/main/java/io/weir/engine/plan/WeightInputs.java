@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.engine.plan;
+
+import io.weir.model.ControlPlane.Algorithm;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
+import io.weir.model.Settings;
+import io.weir.model.WhenNoTarget;
+import io.weir.policy.Backups;
+
+/** What decides the weights and the tables of a proxy's groups, besides their targets. */
+record WeightInputs(
+        WhenNoTarget whenNoTarget,
+        boolean hasTunnel,
+        Backups backups,
+        Algorithm algorithm,
+        boolean isWeighted,
+        boolean storesClients) {
+
+    static WeightInputs of(Proxy proxy, Settings settings) {
+        Algorithm algorithm = proxy.algorithm(settings);
+        return new WeightInputs(
+                proxy.whenNoTarget(),
+                proxy.hasTunnel(),
+                new Backups(proxy.option(ProxyOption.MIN_TARGETS), proxy.option(ProxyOption.USE_BACKUPS)),
+                algorithm,
+                algorithm != Algorithm.LEAST_CONNECTIONS
+                        || settings.control().loadBalancing().weighted(),
+                proxy.option(ProxyOption.STORED_PERSISTENCE).isPresent());
+    }
+
+    /**
+     * Whether the client's address alone chooses a group's target. Clients that will be stored are hashed so too, because their first
+     * connections must agree before any is complete.
+     *
+     * @param isPersistent what the group's own {@code :session-persistence} says
+     */
+    boolean isByClient(boolean isPersistent) {
+        return isPersistent || storesClients && algorithm.hashes();
+    }
+
+    TableOrder order(boolean isByClient) {
+        return isByClient ? TableOrder.BY_HOST : algorithm.hashes() ? TableOrder.BY_ENDPOINT : TableOrder.IN_TURNS;
+    }
+}

@@ -1,0 +1,110 @@
+package io.weir.flow;
+
+import io.weir.model.DirectReturn;
+import io.weir.model.Endpoint;
+import io.weir.model.Flow;
+import io.weir.model.IpAddress;
+import java.util.Arrays;
+
+/**
+ * A 64-bit hash of a flow, keyed with a secret that the two comparing nodes share. Without the secret, clients could
+ * choose ports and addresses that make different flows look the same.
+ *
+ * <p>From the top: 45 bits identity (protocol, client, VIP), of which the first ten are the bucket; 18 bits for the
+ * target's address and port, the splice and the mode, hashed together with the identity, so that two flows that swap their targets do not cancel
+ * out in a sum; one bit for the user of the fingerprint, zero here.
+ *
+ * <p>Among a million flows, two have the same identity once in 64 times. The two are then replicated as one.
+ */
+final class FlowFingerprint {
+
+    static final int BUCKETS = 1024;
+
+    /** The low bits that are not part of the identity. */
+    private static final int REST_BITS = 19;
+
+    private static final long REST = (1 << REST_BITS) - 1;
+
+    private FlowFingerprint() {}
+
+    static long of(FlowRecord flow, long secret) {
+        long small = ((long) flow.protocol().number() << 40)
+                | ((long) flow.client().address().family().ordinal() << 32)
+                | ((long) flow.client().port() << 16)
+                | flow.vip().port();
+        long identity = add(add(mix(secret + small), flow.client()), flow.vip()) & ~REST;
+        Endpoint target = flow.target();
+        long destination =
+                mix(add(secret ^ identity, target.address()) + target.port() + splice(flow) + mode(flow)) & REST & ~1;
+        long both = identity | destination;
+        return both == 0 ? REST + 1 : both; // zero means "no flow"
+    }
+
+    /** Above the bits of a port. Zero for a plain flow, whose fingerprint must be the same in versions without splices. */
+    private static long splice(FlowRecord flow) {
+        return flow.splice()
+                .map(splice -> (long) splice.offset() << 24 | (long) splice.scales() << 16)
+                .orElse(0L);
+    }
+
+    /** Zero without a translated source and without direct return, for the same reason. */
+    private static long mode(FlowRecord flow) {
+        if (flow.directReturn().isPresent()) {
+            DirectReturn way = flow.directReturn().get();
+            return mix(way.isTunnel() ? -2L - way.guePort() : -1L);
+        }
+        return flow.source().isPresent() ? mix(flow.source().get().peer().port()) : 0;
+    }
+
+    static int bucket(long fingerprint) {
+        return (int) (fingerprint >>> 54);
+    }
+
+    /** Whether two fingerprints have the same identity, whatever their targets. */
+    static boolean same(long one, long other) {
+        return identity(one) == identity(other);
+    }
+
+    /** The index of the last fingerprint of each flow, in ascending order. A map would box each of a million. */
+    static int[] lastOfEach(long[] fingerprints) {
+        long[] seen = new long[4 * Integer.highestOneBit(fingerprints.length + 1)];
+        int[] last = new int[fingerprints.length];
+        int first = last.length;
+        for (int i = fingerprints.length - 1; i >= 0; i--) {
+            int slot = spread(fingerprints[i]) & seen.length - 1;
+            while (seen[slot] != 0 && !same(seen[slot], fingerprints[i])) {
+                slot = slot + 1 & seen.length - 1;
+            }
+            if (seen[slot] == 0) {
+                seen[slot] = fingerprints[i];
+                last[--first] = i;
+            }
+        }
+        return Arrays.copyOfRange(last, first, last.length);
+    }
+
+    /** The identity: equal for all fingerprints of one flow, whatever its target. */
+    static long identity(long fingerprint) {
+        return fingerprint >>> REST_BITS;
+    }
+
+    /** Identity bits for a hash table's index: not those that choose the bucket. */
+    static int spread(long fingerprint) {
+        return (int) identity(fingerprint);
+    }
+
+    /** Every bit of the result depends on every bit given: the finaliser of SplitMix64. */
+    static long mix(long word) {
+        long mixed = (word ^ (word >>> 30)) * 0xbf58476d1ce4e5b9L;
+        mixed = (mixed ^ (mixed >>> 27)) * 0x94d049bb133111ebL;
+        return mixed ^ (mixed >>> 31);
+    }
+
+    private static long add(long sum, Flow.Peer peer) {
+        return add(sum, peer.address());
+    }
+
+    private static long add(long sum, IpAddress address) {
+        return mix(mix(sum + address.high()) + address.low());
+    }
+}

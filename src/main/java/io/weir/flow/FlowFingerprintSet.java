@@ -1,0 +1,243 @@
+package io.weir.flow;
+
+import java.lang.foreign.Arena;
+import java.nio.ByteOrder;
+import java.nio.LongBuffer;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+
+/**
+ * A set of flow fingerprints with the XOR and the count of each bucket. Sets with different secrets cannot be
+ * compared. A large set takes 11 to 22 bytes a flow outside the Java heap, until it shrinks or {@link #clear} is called.
+ *
+ * <p>{@link #begin} starts a generation: what is put from then on is marked, and {@link #sweep} removes what was not
+ * put again.
+ */
+final class FlowFingerprintSet {
+
+    private static final int SMALLEST = 1024;
+    private static final long GENERATION = 1;
+
+    private final long secret;
+
+    /**
+     * Open addressing with linear probing; zero is a free slot. The lowest bit is the generation in which the entry was
+     * put.
+     */
+    private Slots slots = new Slots(SMALLEST);
+
+    private int size;
+    private long generation;
+    private final int[] counts = new int[FlowFingerprint.BUCKETS];
+    private final long[] sums = new long[FlowFingerprint.BUCKETS];
+
+    FlowFingerprintSet(long secret) {
+        this.secret = secret;
+    }
+
+    long secret() {
+        return secret;
+    }
+
+    /** The fingerprint of a flow under this set's secret. */
+    long of(FlowRecord flow) {
+        return FlowFingerprint.of(flow, secret);
+    }
+
+    /** The fingerprints of these flows. Their slots are loaded into the cache together, so that the misses overlap. */
+    long[] of(List<FlowRecord> flows) {
+        long[] fingerprints = new long[flows.size()];
+        for (int i = 0; i < fingerprints.length; i++) {
+            fingerprints[i] = of(flows.get(i));
+        }
+        for (long fingerprint : fingerprints) {
+            slots.get(FlowFingerprint.spread(fingerprint) & slots.length - 1);
+        }
+        return fingerprints;
+    }
+
+    int size() {
+        return size;
+    }
+
+    /** Whether the set has this flow, with any target. */
+    boolean contains(long fingerprint) {
+        return slots.get(slot(fingerprint)) != 0;
+    }
+
+    /** Whether the set has this flow with this target and splice. */
+    boolean containsAsIs(long fingerprint) {
+        return (slots.get(slot(fingerprint)) & ~GENERATION) == fingerprint;
+    }
+
+    /**
+     * Puts a flow. It replaces one of the same identity.
+     *
+     * @return whether the flow is new or has another target or splice than before
+     */
+    boolean put(long fingerprint) {
+        int slot = slot(fingerprint);
+        long before = slots.get(slot) & ~GENERATION;
+        slots.set(slot, fingerprint | generation);
+        if (before == fingerprint) {
+            return false;
+        }
+        if (before == 0) {
+            size++;
+            counts[FlowFingerprint.bucket(fingerprint)]++;
+        }
+        sums[FlowFingerprint.bucket(fingerprint)] ^= before ^ fingerprint;
+        if (size > slots.length / 4 * 3) {
+            resize(slots.length * 2);
+        }
+        return true;
+    }
+
+    /** @return whether the set had it */
+    boolean remove(long fingerprint) {
+        int slot = slot(fingerprint);
+        if (slots.get(slot) == 0) {
+            return false;
+        }
+        clear(slot);
+        if (slots.length > SMALLEST && size < slots.length / 8) {
+            resize(slots.length / 2);
+        }
+        return true;
+    }
+
+    void clear() {
+        slots.free();
+        slots = new Slots(SMALLEST);
+        size = 0;
+        Arrays.fill(counts, 0);
+        Arrays.fill(sums, 0);
+    }
+
+    /** Begins a generation. One that was not ended is discarded. */
+    void begin() {
+        for (int slot = 0; slot < slots.length; slot++) {
+            if (slots.get(slot) != 0) {
+                slots.set(slot, slots.get(slot) & ~GENERATION | generation);
+            }
+        }
+        generation ^= GENERATION;
+    }
+
+    /**
+     * Ends the generation.
+     *
+     * @param buckets the buckets to sweep
+     * @return number of removed flows
+     */
+    int sweep(BitSet buckets) {
+        int before = size;
+        for (int slot = 0; slot < slots.length; slot++) {
+            while (isStale(slots.get(slot), buckets)) {
+                clear(slot); // this may move another entry into the slot
+            }
+        }
+        return before - size;
+    }
+
+    private boolean isStale(long entry, BitSet buckets) {
+        return entry != 0 && (entry & GENERATION) != generation && buckets.get(FlowFingerprint.bucket(entry));
+    }
+
+    Digest digest() {
+        return Digest.of(counts, sums);
+    }
+
+    int[] counts() {
+        return counts.clone();
+    }
+
+    long[] sums() {
+        return sums.clone();
+    }
+
+    /** The buckets whose count or sum differs. */
+    BitSet differing(int[] otherCounts, long[] otherSums) {
+        BitSet differing = new BitSet(FlowFingerprint.BUCKETS);
+        IntStream.range(0, FlowFingerprint.BUCKETS)
+                .filter(bucket -> counts[bucket] != otherCounts[bucket] || sums[bucket] != otherSums[bucket])
+                .forEach(differing::set);
+        return differing;
+    }
+
+    /** The flow's slot, or the free one where it would be put. */
+    private int slot(long fingerprint) {
+        int mask = slots.length - 1;
+        int slot = FlowFingerprint.spread(fingerprint) & mask;
+        for (long entry = slots.get(slot);
+                entry != 0 && !FlowFingerprint.same(entry, fingerprint);
+                entry = slots.get(slot)) {
+            slot = slot + 1 & mask;
+        }
+        return slot;
+    }
+
+    /** Frees a slot and moves up the entries behind it that a search would no longer find. */
+    private void clear(int slot) {
+        long gone = slots.get(slot) & ~GENERATION;
+        size--;
+        counts[FlowFingerprint.bucket(gone)]--;
+        sums[FlowFingerprint.bucket(gone)] ^= gone;
+        int mask = slots.length - 1;
+        int free = slot;
+        for (int next = free + 1 & mask; slots.get(next) != 0; next = next + 1 & mask) {
+            int home = FlowFingerprint.spread(slots.get(next)) & mask;
+            if ((next - home & mask) >= (next - free & mask)) {
+                slots.set(free, slots.get(next));
+                free = next;
+            }
+        }
+        slots.set(free, 0);
+    }
+
+    private void resize(int length) {
+        Slots old = slots;
+        slots = new Slots(length);
+        for (int slot = 0; slot < old.length; slot++) {
+            long entry = old.get(slot);
+            if (entry != 0) {
+                slots.set(slot(entry), entry);
+            }
+        }
+        old.free();
+    }
+
+    /** An array of longs. Only a small one is on the heap, so that the heap need not grow with the connections. */
+    private static final class Slots {
+        private static final int MOST_ON_HEAP = 1 << 15;
+
+        final int length;
+        private final Optional<Arena> arena;
+        private final LongBuffer memory; // several times as fast as a segment without the second compiler
+
+        Slots(int length) {
+            this.length = length;
+            this.arena = length > MOST_ON_HEAP ? Optional.of(Arena.ofShared()) : Optional.empty();
+            this.memory = arena.map(outside -> outside.allocate((long) length * Long.BYTES, Long.BYTES)
+                            .asByteBuffer()
+                            .order(ByteOrder.nativeOrder())
+                            .asLongBuffer())
+                    .orElseGet(() -> LongBuffer.allocate(length));
+        }
+
+        long get(int slot) {
+            return memory.get(slot);
+        }
+
+        void set(int slot, long entry) {
+            memory.put(slot, entry);
+        }
+
+        void free() {
+            arena.ifPresent(Arena::close);
+        }
+    }
+}

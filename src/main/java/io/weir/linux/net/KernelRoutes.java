@@ -1,0 +1,110 @@
+package io.weir.linux.net;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** All routes of all routing tables, in the network namespace of the calling thread (RTM_GETROUTE). */
+public final class KernelRoutes {
+
+    private static final int RTM_GETROUTE = 26;
+
+    /** Bytes of struct rtmsg. */
+    private static final int ROUTE = 12;
+
+    /** Bytes of struct rtnexthop. */
+    private static final int NEXT_HOP = 8;
+
+    private static final int RTN_UNICAST = 1;
+    private static final int RTN_LOCAL = 2;
+    private static final int RTM_F_CLONED = 0x200;
+
+    private static final int RTA_DST = 1;
+    private static final int RTA_OIF = 4;
+    private static final int RTA_GATEWAY = 5;
+    private static final int RTA_PRIORITY = 6;
+    private static final int RTA_MULTIPATH = 9;
+    private static final int RTA_TABLE = 15;
+    private static final int RTA_VIA = 18;
+
+    private static final int AF_INET6 = 10;
+
+    private KernelRoutes() {}
+
+    /**
+     * A route.
+     *
+     * @param destination the prefix: 4 or 16 bytes, network order
+     * @param priority its metric; the lowest one of a prefix applies
+     * @param isLocal whether it leads to an address of this host
+     * @param hops empty unless it forwards
+     * @param protocol names its maker
+     */
+    public record Route(
+            int table,
+            byte[] destination,
+            int prefixLength,
+            int priority,
+            boolean isLocal,
+            List<Hop> hops,
+            int protocol) {}
+
+    /** @param gateway 4 or 16 bytes; empty if the destination is on this link */
+    public record Hop(int interfaceIndex, byte[] gateway) {}
+
+    /** Reads one route after another, because a router can have a million. */
+    public static void forEach(Consumer<Route> reader) {
+        try (NetlinkSocket socket = NetlinkSocket.route()) {
+            socket.forEach("routes", RTM_GETROUTE, new byte[ROUTE], message -> {
+                if (message.body().limit() >= ROUTE && (message.body().getInt(8) & RTM_F_CLONED) == 0) {
+                    reader.accept(route(message));
+                }
+            });
+        }
+    }
+
+    private static Route route(NetlinkMessage message) {
+        NetlinkMessage.Attributes attributes = message.attributes(ROUTE);
+        int type = message.body().get(7);
+        int addressBytes = message.body().get(0) == AF_INET6 ? 16 : 4;
+        return new Route(
+                attributes.has(RTA_TABLE)
+                        ? attributes.number(RTA_TABLE)
+                        : message.body().get(4) & 0xff,
+                Arrays.copyOf(attributes.bytes(RTA_DST), addressBytes),
+                message.body().get(1) & 0xff,
+                attributes.number(RTA_PRIORITY),
+                type == RTN_LOCAL,
+                type == RTN_UNICAST ? hops(attributes) : List.of(),
+                message.body().get(5) & 0xff);
+    }
+
+    private static List<Hop> hops(NetlinkMessage.Attributes attributes) {
+        if (!attributes.has(RTA_MULTIPATH)) {
+            return attributes.has(RTA_OIF)
+                    ? List.of(new Hop(attributes.number(RTA_OIF), gateway(attributes)))
+                    : List.of();
+        }
+        List<Hop> hops = new ArrayList<>();
+        ByteBuffer paths = attributes.values().get(RTA_MULTIPATH);
+        int at = 0;
+        while (paths != null && at + NEXT_HOP <= paths.limit()) {
+            int length = paths.getShort(at) & 0xffff;
+            if (length < NEXT_HOP || at + length > paths.limit()) {
+                break;
+            }
+            ByteBuffer path = paths.slice(at, length).order(paths.order());
+            hops.add(new Hop(path.getInt(4), gateway(NetlinkMessage.Attributes.of(path, NEXT_HOP))));
+            at += (length + 3) / 4 * 4;
+        }
+        return hops;
+    }
+
+    /** An IPv4 route can have an IPv6 gateway (RTA_VIA: the family in two bytes, then the address). */
+    private static byte[] gateway(NetlinkMessage.Attributes attributes) {
+        byte[] via = attributes.bytes(RTA_VIA);
+        return via.length > 2 ? Arrays.copyOfRange(via, 2, via.length) : attributes.bytes(RTA_GATEWAY);
+    }
+}

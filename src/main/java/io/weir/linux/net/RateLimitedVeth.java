@@ -1,0 +1,158 @@
+package io.weir.linux.net;
+
+import io.weir.linux.Errno;
+import io.weir.linux.KernelException;
+import java.util.Optional;
+
+/**
+ * Two virtual interfaces that are joined like the ends of a cable (veth). Packets that are sent by the first one wait in its queue,
+ * which lets a limited number a second through (TBF), and arrive at the second one. The kernel keeps both until they are removed.
+ *
+ * @param first its number
+ * @param second its number
+ */
+public record RateLimitedVeth(int first, int second) {
+
+    private static final int RTM_NEWLINK = 16;
+    private static final int RTM_DELLINK = 17;
+    private static final int RTM_NEWQDISC = 36;
+
+    private static final int IFF_UP = 1;
+    private static final int IFLA_IFNAME = 3;
+    private static final int IFLA_MTU = 4;
+    private static final int IFLA_LINKINFO = 18;
+    private static final int IFLA_INFO_KIND = 1;
+    private static final int IFLA_INFO_DATA = 2;
+    private static final int IFLA_AF_SPEC = 26;
+    private static final int VETH_INFO_PEER = 1;
+    private static final int AF_INET6 = 10;
+    private static final int IFLA_INET6_ADDR_GEN_MODE = 8;
+    private static final byte NO_ADDRESS = 1;
+
+    private static final int TC_H_ROOT = -1;
+    private static final int TCA_KIND = 1;
+    private static final int TCA_OPTIONS = 2;
+    private static final int TCA_TBF_PARMS = 1;
+    private static final int TCA_TBF_BURST = 6;
+    private static final int LINKLAYER_ETHERNET = 1;
+
+    private static final int LARGEST = 65_535;
+
+    /** Bytes that each packet counts for beside its own, so that small ones are hardly faster than large ones. */
+    private static final int OVERHEAD = 60_000;
+
+    private static final int USUAL_PACKET = 1_500;
+
+    /** The pair with these names; empty unless both exist. */
+    public static Optional<RateLimitedVeth> find(String first, String second) {
+        int one = NetworkInterfaces.index(first).orElse(0);
+        int other = NetworkInterfaces.index(second).orElse(0);
+        return one == 0 || other == 0 ? Optional.empty() : Optional.of(new RateLimitedVeth(one, other));
+    }
+
+    /**
+     * Creates a pair without addresses, or takes the one with these names, whatever was left undone or changed there. Switches it
+     * on.
+     *
+     * @param perSecond packets that pass in a second
+     * @param room bytes that may wait in the queue
+     * @throws KernelException if the kernel refuses, for example because it lacks veth or TBF
+     */
+    public static RateLimitedVeth open(String first, String second, int perSecond, int room) {
+        if (find(first, second).isEmpty()) {
+            create(first, second);
+        }
+        try {
+            RateLimitedVeth pair = find(first, second)
+                    .orElseThrow(() -> new KernelException("finding the interfaces " + first + " and " + second, 0));
+            slowDown(pair.first, perSecond, room);
+            switchOn(pair.second);
+            switchOn(pair.first);
+            return pair;
+        } catch (RuntimeException failed) {
+            remove(first);
+            throw failed;
+        }
+    }
+
+    /** Creates a pair that is switched off, and has no queue. */
+    public static void create(String first, String second) {
+        NetlinkBody peer =
+                new NetlinkBody().numbers(0, 0, 0, 0).put(IFLA_IFNAME, second).put(IFLA_MTU, LARGEST);
+        change(
+                "creating the interfaces " + first + " and " + second,
+                RTM_NEWLINK,
+                new NetlinkBody()
+                        .numbers(0, 0, 0, 0)
+                        .put(IFLA_IFNAME, first)
+                        .put(IFLA_MTU, LARGEST)
+                        .put(
+                                IFLA_LINKINFO,
+                                new NetlinkBody()
+                                        .put(IFLA_INFO_KIND, "veth")
+                                        .put(IFLA_INFO_DATA, new NetlinkBody().put(VETH_INFO_PEER, peer))));
+    }
+
+    /** Removes a pair by the name of one of its interfaces. */
+    public static void remove(String name) {
+        if (NetworkInterfaces.index(name).isPresent()) {
+            change(
+                    "removing the interface " + name,
+                    RTM_DELLINK,
+                    new NetlinkBody().numbers(0, 0, 0, 0).put(IFLA_IFNAME, name));
+        }
+    }
+
+    private static void switchOn(int index) {
+        try {
+            // Otherwise the interface would get a link-local address, and send router solicitations.
+            byte[] mode = {NO_ADDRESS};
+            change(
+                    "configuring interface " + index,
+                    RTM_NEWLINK,
+                    new NetlinkBody()
+                            .numbers(0, index, 0, 0)
+                            .put(
+                                    IFLA_AF_SPEC,
+                                    new NetlinkBody()
+                                            .put(AF_INET6, new NetlinkBody().put(IFLA_INET6_ADDR_GEN_MODE, mode))));
+        } catch (KernelException withoutIpv6) {
+            if (withoutIpv6.errno() == Errno.EPERM) {
+                throw withoutIpv6;
+            }
+        }
+        change(
+                "switching interface " + index + " on",
+                RTM_NEWLINK,
+                new NetlinkBody().numbers(0, index, IFF_UP, IFF_UP));
+    }
+
+    private static void slowDown(int index, int perSecond, int room) {
+        int rate = Math.multiplyExact(USUAL_PACKET + OVERHEAD, perSecond);
+        // struct tc_tbf_qopt: two of struct tc_ratespec, then limit, buffer and mtu
+        NetlinkBody queue = new NetlinkBody()
+                .numbers(LINKLAYER_ETHERNET << 8 | OVERHEAD << 16, 0, rate)
+                .numbers(0, 0, 0)
+                .numbers(room, 0, 0);
+        change(
+                "limiting the queue of interface " + index,
+                RTM_NEWQDISC,
+                NetlinkMessage.NLM_F_CREATE | NetlinkMessage.NLM_F_REPLACE,
+                new NetlinkBody()
+                        .numbers(0, index, 0, TC_H_ROOT, 0)
+                        .put(TCA_KIND, "tbf")
+                        .put(
+                                TCA_OPTIONS,
+                                new NetlinkBody().put(TCA_TBF_PARMS, queue).put(TCA_TBF_BURST, 2 * LARGEST)));
+    }
+
+    private static void change(String what, int type, NetlinkBody body) {
+        change(what, type, NetlinkMessage.NLM_F_CREATE, body);
+    }
+
+    private static void change(String what, int type, int flags, NetlinkBody body) {
+        try (NetlinkSocket socket = NetlinkSocket.route()) {
+            socket.change(what, type, flags, body);
+        }
+    }
+}

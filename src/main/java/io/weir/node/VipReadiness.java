@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node;
+
+import io.weir.admin.ManagedNode;
+import io.weir.engine.RefusedException;
+import io.weir.model.BgpStatus;
+import io.weir.model.Outage;
+import io.weir.node.bgp.Announcements;
+import io.weir.node.bgp.Announcer;
+import io.weir.node.host.HeldVips;
+import io.weir.node.host.HostAddresses;
+import io.weir.node.host.ReadyFile;
+import io.weir.node.host.StandbyFile;
+import io.weir.node.host.VipFile;
+import io.weir.node.peers.ClusterService;
+import io.weir.policy.VipRole;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Whether a node takes part in serving the VIPs. keepalived asks its {@link ReadyFile}, BIRD its {@link Announcer}, and an operator may take it out. */
+final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(VipReadiness.class);
+
+    /** For a peer that has just joined, and for keepalived, which needs three answers of weir-ready. */
+    private static final Duration PATIENCE = Duration.ofSeconds(10);
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+
+    private final Node node;
+    private final Path pinPath;
+    private final StandbyFile file;
+    private final Announcer announcer;
+    private volatile Optional<ReadyFile> ready = Optional.empty();
+    private Optional<VipFile> vips = Optional.empty();
+    private volatile boolean isStandby;
+
+    /** Told to peers before they are asked, so that two nodes cannot both rely on the other. */
+    private volatile boolean isLeaving;
+
+    VipReadiness(Node node, Path pinPath) {
+        this.node = node;
+        this.pinPath = pinPath;
+        this.file = StandbyFile.of(pinPath);
+        this.isStandby = file.exists();
+        this.announcer = new Announcer(pinPath, node::status, this::unready);
+        node.peers().ifPresent(peers -> peers.reportOutWhen(this::isOut));
+        node.allMetrics().addBgp(announcer::status);
+        node.outages()
+                .add(Outage.Kind.BGP_DOWN, () -> announcer.status().outages())
+                .add(
+                        Outage.Kind.STANDBY,
+                        () -> standby().map(why -> new Outage(Outage.Kind.STANDBY, "", why, true)).stream()
+                                .toList());
+    }
+
+    synchronized void start() {
+        vips = Optional.of(new VipFile(pinPath, node::status, this::nodeAddresses));
+        ready = Optional.of(new ReadyFile(
+                pinPath, node::status, node::starting, () -> standby().or(node::standstill)));
+        announcer.start();
+        node.outages().look();
+    }
+
+    private Set<String> nodeAddresses() {
+        return Stream.concat(
+                        node.status().settings().stream()
+                                .flatMap(settings -> settings.control().cluster().seeds().stream())
+                                .map(seed -> seed.host()),
+                        node.peers().stream()
+                                .flatMap(peers -> peers.membership().members().stream())
+                                .map(member -> member.address().host()))
+                .collect(Collectors.toSet());
+    }
+
+    BgpStatus bgp() {
+        return announcer.status();
+    }
+
+    private Optional<String> standby() {
+        return Optional.of(StandbyFile.REASON).filter(_ -> isStandby);
+    }
+
+    private Optional<String> unready() {
+        return ready.map(ReadyFile::reason).orElse(Optional.of("this node is starting"));
+    }
+
+    private boolean isOut() {
+        Collection<VipRole> roles = node.vipRoles().values();
+        boolean usesVrrp = node.status()
+                .settings()
+                .flatMap(settings -> settings.control().vrrpNotifyFifo())
+                .isPresent();
+        return isLeaving
+                || unready().isPresent()
+                || roles.stream().anyMatch(role -> role instanceof VipRole.Fault || role instanceof VipRole.Stopped)
+                || (usesVrrp && !HeldVips.speaksVrrp())
+                || !bgp().vips().stream().allMatch(bgp()::isExported);
+    }
+
+    @Override
+    public boolean isOn() {
+        return isStandby;
+    }
+
+    @Override
+    public boolean endsWithReboot() {
+        return isStandby && !Files.exists(file.path());
+    }
+
+    @Override
+    public synchronized Optional<String> begin(boolean force) {
+        if (!force && !isStandby) {
+            isLeaving = true;
+            try {
+                whyNeeded().ifPresent(why -> {
+                    throw new RefusedException(
+                            RefusedException.Reason.NOT_NOW,
+                            "this node stays, because " + why + "; --force takes it out all the same");
+                });
+                set(true, false);
+            } finally {
+                isLeaving = false;
+            }
+        } else {
+            set(true, force);
+        }
+        return await(this::stillServes);
+    }
+
+    private Optional<String> whyNeeded() {
+        if (node.peers().isEmpty()) {
+            return Optional.of("it has no :cluster, so no other node holds its connections");
+        }
+        ClusterService cluster = node.peers().orElseThrow();
+        Supplier<Optional<String>> alone =
+                () -> Optional.of("no other node can take the VIPs: start one, or see 'weir status' there")
+                        .filter(_ -> !cluster.hasPeerInService());
+        return alone.get().or(() -> await(cluster::unheld)).or(alone);
+    }
+
+    private Optional<String> stillServes() {
+        BgpStatus bgp = bgp();
+        boolean speaksVrrp = HeldVips.speaksVrrp();
+        if (speaksVrrp && hasVips()) {
+            return Optional.of("keepalived still has the VIPs: its file needs the script weir-ready, or stop it");
+        }
+        if (bgp.vips().stream().anyMatch(vip -> vip.isAnnounced() || bgp.isExported(vip))) {
+            return Optional.of("BIRD still announces VIPs: see 'birdc show route'");
+        }
+        return !speaksVrrp && bgp.vips().isEmpty() && hasVips()
+                ? Optional.of("this host still has the VIPs, and neither keepalived nor :bgp moves them")
+                : bgp.trouble();
+    }
+
+    /** Without keepalived's reports, the addresses tell. */
+    private boolean hasVips() {
+        Collection<VipRole> roles = node.vipRoles().values();
+        HostAddresses host = HostAddresses.read();
+        return roles.isEmpty()
+                ? node.status().proxies().stream()
+                        .flatMap(proxy -> proxy.proxy().listen().addresses().stream())
+                        .anyMatch(host::has)
+                : roles.stream().anyMatch(VipRole.Master.class::isInstance);
+    }
+
+    @Override
+    public synchronized void end() {
+        set(false, false);
+    }
+
+    private void store(boolean standby, boolean force) throws IOException {
+        try {
+            file.set(standby);
+        } catch (IOException failed) {
+            if (!force) {
+                throw failed;
+            }
+            file.setUntilReboot();
+            LOG.warn(
+                    "the standby ends with the next reboot, because {} cannot be written: {}",
+                    file.path(),
+                    failed.getMessage());
+        }
+    }
+
+    private void set(boolean standby, boolean force) {
+        try {
+            store(standby, force);
+        } catch (IOException failed) {
+            throw new RefusedException(
+                    RefusedException.Reason.NOT_NOW,
+                    "nothing has changed, because " + file.path() + " cannot be written: " + failed.getMessage());
+        }
+        isStandby = standby;
+        ready.ifPresent(ReadyFile::update);
+        node.outages().look();
+    }
+
+    /** Returns what is still in the way when patience has run out. */
+    private static Optional<String> await(Supplier<Optional<String>> obstacle) {
+        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        Optional<String> last = obstacle.get();
+        try {
+            while (last.isPresent() && System.nanoTime() - deadline < 0) {
+                Thread.sleep(POLL_INTERVAL);
+                last = obstacle.get();
+            }
+        } catch (InterruptedException stopping) {
+            Thread.currentThread().interrupt();
+        }
+        return last;
+    }
+
+    /** The VIPs stay unless the data path goes. */
+    @Override
+    public void close() {
+        announcer.close();
+        vips.ifPresent(VipFile::close);
+        ready.ifPresent(ReadyFile::close);
+        if (node.detachesOnStop()) {
+            new Announcements(pinPath).withdraw();
+            ReadyFile.remove(pinPath);
+            VipFile.remove(pinPath);
+        }
+    }
+}

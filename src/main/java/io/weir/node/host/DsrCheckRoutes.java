@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.host;
+
+import io.weir.dataplane.maps.CheckTable;
+import io.weir.linux.net.NetworkInterfaces;
+import io.weir.linux.net.OwnAddresses;
+import io.weir.model.DirectReturn;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import io.weir.model.Listen;
+import java.io.IOException;
+import java.net.BindException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/** Tells the data path of the health checks of direct server return. */
+public record DsrCheckRoutes(CheckTable table) {
+
+    public void put(int ownPort, Endpoint target, Listen listen, DirectReturn directReturn) throws IOException {
+        IpAddress vip = listen.addresses().stream()
+                .filter(address -> address.family() == target.address().family())
+                .findFirst()
+                .or(listen::address)
+                .orElseThrow();
+        if (vip.family() == target.address().family()) {
+            table.put(ownPort, target, vip, directReturn, Optional.empty());
+        } else if (directReturn.isTunnel()) {
+            table.put(ownPort, target, vip, directReturn, Optional.of(client(listen, vip)));
+        }
+    }
+
+    /** An address beside the VIP, where answers pass the data path. Other VIPs are single addresses, so one with a network goes first. */
+    private static IpAddress client(Listen listen, IpAddress vip) throws IOException {
+        List<String> interfaces = listen.interfacesAmong(HostListeners.networks());
+        return OwnAddresses.held().stream()
+                .filter(own -> NetworkInterfaces.name(own.interfaceIndex())
+                        .filter(interfaces::contains)
+                        .isPresent())
+                .sorted(Comparator.comparing(OwnAddresses.Held::prefixLength))
+                .map(own -> IpAddress.ofBytes(own.address()))
+                .filter(own -> own.family() == vip.family() && !own.equals(vip) && !own.isLinkLocal())
+                .findFirst()
+                .orElseThrow(() -> new BindException("this host has no address from which to ask the VIP " + vip
+                        + ": give " + interfaces.stream().findFirst().orElse("an interface") + " one of that family"));
+    }
+}

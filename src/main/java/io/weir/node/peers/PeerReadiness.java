@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.peers;
+
+import io.weir.cluster.Member;
+import io.weir.cluster.Membership;
+import io.weir.cluster.link.Identity.Standing;
+import io.weir.cluster.link.LinkSecurity;
+import io.weir.cluster.link.TestHandshake;
+import io.weir.flow.ReplicationStatus;
+import io.weir.model.IpAddress;
+import io.weir.model.NodeId;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/** How the living peers stand, as each says when it is called. Those of earlier versions say nothing, and count as in service. */
+record PeerReadiness(Map<NodeId, Standing> standings) {
+
+    /** A peer that does not answer is left out, after some seconds. */
+    static PeerReadiness ask(Membership membership, IpAddress bind, LinkSecurity security) {
+        Map<NodeId, Standing> standings = new TreeMap<>();
+        for (Member peer : membership.members()) {
+            if (peer.state().isPresent()
+                    && !peer.node().equals(membership.self())
+                    && TestHandshake.to(peer.address(), bind, security) instanceof TestHandshake.Answered answered) {
+                standings.put(peer.node(), answered.node().standing());
+            }
+        }
+        return new PeerReadiness(standings);
+    }
+
+    /** The peers that can take the VIPs. */
+    List<NodeId> inService() {
+        return peers(standing -> !standing.isOut());
+    }
+
+    /** A peer in service that lacks some connections of this node. */
+    Optional<NodeId> lacking(NodeId self) {
+        return peers(standing -> !standing.isOut() && standing.incomplete().contains(Standing.mark(self))).stream()
+                .findFirst();
+    }
+
+    /**
+     * A peer that holds connections of a dead or restarting node, which this node has not received. They reach
+     * this node only when that node is back, or when the others have divided them.
+     */
+    Optional<NodeId> holderOfOrphans(NodeId self, ReplicationStatus flows) {
+        Set<Integer> known = new HashSet<>(Set.of(Standing.mark(self)));
+        flows.peers().forEach((peer, link) -> {
+            if (link.inSync()) {
+                known.add(Standing.mark(peer));
+            }
+        });
+        return peers(standing -> !known.containsAll(standing.owners())).stream().findFirst();
+    }
+
+    private List<NodeId> peers(Predicate<Standing> wanted) {
+        return standings.entrySet().stream()
+                .filter(peer -> wanted.test(peer.getValue()))
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+}

@@ -1,0 +1,233 @@
+package io.weir.node.state;
+
+import io.weir.cluster.SharedFacts;
+import io.weir.engine.Snapshot;
+import io.weir.engine.facts.State;
+import io.weir.engine.image.Image;
+import io.weir.engine.loop.Engine;
+import io.weir.linux.files.OwnFiles;
+import io.weir.model.Desired;
+import io.weir.model.IpAddress;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyTarget;
+import io.weir.node.host.PinLock;
+import io.weir.node.host.StateDirectory;
+import io.weir.policy.HealthTrack;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stores what a node knows of its targets and interfaces, and gives it to the next process before that writes its first weight.
+ * The operator's decisions and the circuits are on disk. Health and recovery are under /run, which a reboot empties. A thread of
+ * its own writes the files, so that a slow disk never delays the engine.
+ */
+public final class StateStore implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(StateStore.class);
+
+    private static final Duration MAX_WAIT = Duration.ofSeconds(1);
+
+    /** A command is answered after this time even if the disk hangs: it has taken effect. */
+    private static final Duration FLUSH_PATIENCE = Duration.ofSeconds(5);
+
+    /** The thread rests this many times as long as it has worked, which matters with thousands of targets. */
+    private static final int REST = 10;
+
+    private final Engine engine;
+    private final Optional<SharedFacts> cluster;
+    private final boolean isAdopted;
+    private final StateFile decisions;
+    private final StateFile observations;
+    private final boolean wasKept;
+    private final CountDownLatch closed = new CountDownLatch(1);
+    private final Set<ProxyTarget> inheritedDrains = new HashSet<>();
+    private volatile boolean isStarted;
+
+    /**
+     * @param configuration the node's file, if it has one
+     * @param isAdopted whether a data path was pinned when this process started
+     */
+    public StateStore(
+            Path pinPath,
+            Optional<Path> configuration,
+            boolean isAdopted,
+            Engine engine,
+            Optional<SharedFacts> cluster) {
+        this(
+                StateDirectory.file("state", pinPath),
+                observationsFile(pinPath),
+                new StateFile.Origin(bootId(), name(configuration), isAdopted),
+                engine,
+                cluster);
+    }
+
+    StateStore(
+            Path decisions, Path observations, StateFile.Origin origin, Engine engine, Optional<SharedFacts> cluster) {
+        long now = engine.now();
+        StateLines format = new StateLines(System.currentTimeMillis() - now, now);
+        this.engine = engine;
+        this.cluster = cluster;
+        this.isAdopted = origin.isAdopted();
+        this.decisions = new StateFile(decisions, origin, format);
+        this.observations = new StateFile(observations, origin, format);
+        this.wasKept = this.observations.exists();
+    }
+
+    private static Path observationsFile(Path pinPath) {
+        return PinLock.directory().resolve("health-%08x".formatted(PinLock.position(pinPath)));
+    }
+
+    private static String name(Optional<Path> configuration) {
+        return configuration
+                .map(file -> file.toAbsolutePath().normalize().toString())
+                .orElse("");
+    }
+
+    /** Without an id, no reboot is noticed, and the configuration file alone decides. */
+    private static String bootId() {
+        try {
+            return Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
+        } catch (IOException hidden) {
+            return "unknown";
+        }
+    }
+
+    /** Forgets the health of a data path that was taken off for good. The operator's decisions stay. */
+    public static void forgetHealth(Path pinPath) {
+        remove(observationsFile(pinPath));
+    }
+
+    private static void remove(Path file) {
+        try {
+            OwnFiles.remove(file);
+        } catch (IOException stays) {
+            LOG.warn("cannot remove {}: {}", file, stays.toString());
+        }
+    }
+
+    /** Whether the pinned data path was left by a version that stored nothing, so that its tables are the only record. */
+    public boolean isInherited() {
+        return isAdopted && !wasKept;
+    }
+
+    /**
+     * Gives the stored state to the engine and the cluster. Call it before the first configuration is applied.
+     *
+     * @param inherited the pinned tables, if {@link #isInherited}
+     * @param addresses of a host name
+     */
+    public void restore(Desired desired, Optional<Image> inherited, Function<String, List<IpAddress>> addresses) {
+        StoredState state = decisions.read();
+        state.addAll(observations.read());
+        observations
+                .loss()
+                .ifPresent(_ -> LOG.warn("{} cannot be read: all targets are checked anew", observations.path()));
+        inherited.ifPresent(image -> InheritedWeights.explain(image, desired, addresses, state, engine.now()));
+        Set<String> checked = desired.proxies().stream()
+                .filter(proxy -> proxy.isChecked(desired.settings()))
+                .map(Proxy::name)
+                .collect(Collectors.toSet());
+        state.health().keySet().removeIf(target -> !checked.contains(target.proxy()));
+        // A new data path has sent nothing to a target yet, and must not begin because of an old result.
+        state.health().values().removeIf(health -> !isAdopted && health.status() == HealthTrack.Status.HEALTHY);
+        if (cluster.isEmpty()) {
+            state.draining().clear();
+        }
+        inheritedDrains.addAll(state.inherited());
+        engine.tell(state.event());
+        cluster.ifPresent(peers -> peers.restore(state.facts(), state.shareable(), state.draining()));
+        if (!wasKept) {
+            observations.write(
+                    state); // if this process dies early, the next one must not take its weights for inherited ones
+        }
+    }
+
+    /** Stores each change from now on. Call it when the first configuration is in force. */
+    public void start() {
+        isStarted = true;
+        Thread.ofPlatform().name("weir-state").daemon().start(this::follow);
+    }
+
+    private void follow() {
+        try {
+            long rest;
+            Snapshot seen = engine.snapshot();
+            do {
+                long began = System.nanoTime();
+                store();
+                rest = Math.min(REST * (System.nanoTime() - began), MAX_WAIT.toNanos());
+                seen = engine.awaitAfter(seen.generation(), MAX_WAIT);
+            } while (!closed.await(rest, TimeUnit.NANOSECONDS) && !engine.isClosed());
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private synchronized void store() {
+        if (!isStarted) {
+            return;
+        }
+        State state = engine.state();
+
+        StoredState decided =
+                StoredState.decisions(state, cluster.map(SharedFacts::lasting).orElse(Map.of()));
+        inheritedDrains.retainAll(decided.drains().keySet());
+        decided.inherited().addAll(inheritedDrains);
+        if (decided.equals(StoredState.empty()) && !decisions.exists()) {
+            decisions.needless(); // a node that has nothing to keep needs no directory that it can write to
+        } else {
+            decisions.write(decided);
+        }
+        // This comes last, because until now this file may have held the only copy of inherited drains.
+        observations.write(StoredState.observations(state));
+    }
+
+    /** Returns when the present state is stored, or cannot be; {@link #trouble} says so then. */
+    public void flush() {
+        inTime(this::store);
+    }
+
+    /** An interrupt of the caller would close the file in the middle of a write, so another thread does the work. */
+    private static void inTime(Runnable work) {
+        try {
+            if (!Thread.ofVirtual().name("weir-state-flush").start(work).join(FLUSH_PATIENCE)) {
+                LOG.warn("the last change is not stored after {} s: look at the disk", FLUSH_PATIENCE.toSeconds());
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Why a restart would forget something, or why this one has. */
+    public Optional<String> trouble() {
+        return decisions.trouble().or(observations::failure);
+    }
+
+    /** Stores the last state. After a failed start it leaves the files as they were. */
+    @Override
+    public void close() {
+        closed.countDown();
+        if (!isStarted && !wasKept) {
+            remove(observations.path());
+        }
+        inTime(this::storeLast);
+    }
+
+    private synchronized void storeLast() {
+        store();
+        isStarted = false;
+    }
+}

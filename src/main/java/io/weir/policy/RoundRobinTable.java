@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.policy;
+
+import java.math.BigInteger;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.PriorityQueue;
+import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** The table for round robin: the targets in the order of their turns, each as often as its weight says and evenly spread. */
+public final class RoundRobinTable {
+    /** The list of a table's members and weights has room for a sixteenth of its slots, see {@code bpf/select/members.h}. */
+    private static final int SLOTS_FOR_MEMBER = 32;
+
+    private static final int MEMBERS_FOR_COUNTS = 4;
+
+    private RoundRobinTable() {}
+
+    /**
+     * The possible sizes, best first. The best one holds whole rounds, so that no turn is skipped or repeated where the table wraps.
+     *
+     * @param usual what {@link TableSize} allows for the group
+     */
+    public static List<Integer> sizes(int[] weights, List<Integer> usual) {
+        int divisor = divisor(weights);
+        long round = Arrays.stream(weights).asLongStream().sum() / divisor;
+        if (round == 0 || round > usual.getFirst() || usual.getFirst() == 1) {
+            return usual;
+        }
+        long size = round * Math.ceilDiv((long) SLOTS_FOR_MEMBER * (weights.length + MEMBERS_FOR_COUNTS), round);
+        return Stream.concat(Stream.of((int) size), usual.stream()).toList();
+    }
+
+    /**
+     * Target k of the n that have one weight has its turn number i at the time (i + (k + 1/2) / n) / weight.
+     *
+     * @return for each slot the position of its target in {@code weights}
+     */
+    public static int[] slots(int[] weights, int size) {
+        record Turn(double time, int position, int number) {}
+        int[] quotas = Apportionment.of(weights, size);
+        int divisor = divisor(quotas);
+        double[] phases = phases(weights);
+        PriorityQueue<Turn> next =
+                new PriorityQueue<>(Comparator.comparingDouble(Turn::time).thenComparingInt(Turn::position));
+        BiConsumer<Integer, Integer> schedule = (position, number) -> {
+            if (number < quotas[position] / divisor) {
+                next.add(new Turn((number + phases[position]) / quotas[position], position, number));
+            }
+        };
+        IntStream.range(0, quotas.length).forEach(position -> schedule.accept(position, 0));
+        int[] round = new int[size / divisor];
+        for (int slot = 0; slot < round.length; slot++) {
+            Turn turn = next.remove();
+            round[slot] = turn.position();
+            schedule.accept(turn.position(), turn.number() + 1);
+        }
+        return IntStream.range(0, size).map(slot -> round[slot % round.length]).toArray();
+    }
+
+    private static double[] phases(int[] weights) {
+        double[] phases = new double[weights.length];
+        IntStream.range(0, weights.length)
+                .boxed()
+                .collect(Collectors.groupingBy(position -> weights[position]))
+                .values()
+                .forEach(equal ->
+                        IntStream.range(0, equal.size()).forEach(k -> phases[equal.get(k)] = (k + 0.5) / equal.size()));
+        return phases;
+    }
+
+    private static int divisor(int[] numbers) {
+        return Math.max(
+                1,
+                Arrays.stream(numbers)
+                        .mapToObj(BigInteger::valueOf)
+                        .reduce(BigInteger.ZERO, BigInteger::gcd)
+                        .intValue());
+    }
+}

@@ -1,0 +1,39 @@
+package io.weir.policy;
+
+import io.weir.model.WhenNoTarget;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * Why a target counts as unhealthy although this node has not seen it fail. Such a target gets new connections only if its group
+ * has no sound one.
+ */
+public enum UnhealthyOrigin {
+    /** The target is healthy, or has failed this node's own checks. */
+    NONE,
+    /** It has passed this node's last check, but a peer reports a failure. The trouble may be the peer's own. */
+    REPORTED,
+    /** Its first check has no result yet. */
+    UNCHECKED;
+
+    /**
+     * Takes doubted targets back into a group that has no sound one: first the reported ones, then the unchecked ones. A proxy
+     * that rejects clients never uses an unchecked target, which may be the replica of a database.
+     *
+     * @param doubts in the order of the candidates
+     */
+    public static List<Candidate> readmitted(
+            List<Candidate> candidates, List<UnhealthyOrigin> doubts, WhenNoTarget whenNoTarget) {
+        List<Candidate> group = REPORTED.readmit(candidates, doubts);
+        return whenNoTarget == WhenNoTarget.REJECT ? group : UNCHECKED.readmit(group, doubts);
+    }
+
+    private List<Candidate> readmit(List<Candidate> candidates, List<UnhealthyOrigin> doubts) {
+        return !doubts.contains(this) || candidates.stream().anyMatch(Candidate::isSound)
+                ? candidates
+                : IntStream.range(0, candidates.size())
+                        .mapToObj(i ->
+                                doubts.get(i) == this ? candidates.get(i).without(Cause.UNHEALTHY) : candidates.get(i))
+                        .toList();
+    }
+}

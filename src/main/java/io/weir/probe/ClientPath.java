@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.probe;
+
+import io.weir.model.DirectReturn;
+import io.weir.model.Listen;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
+import io.weir.model.ProxyProtocol;
+import java.util.Optional;
+
+/**
+ * What a check must do to reach its target as a proxy's clients do.
+ *
+ * @param header what the connection begins with
+ * @param detour in direct server return
+ * @param proxy its name, for a command
+ */
+record ClientPath(Optional<ProxyProtocol> header, Optional<Detour> detour, String proxy) {
+
+    static final ClientPath PLAIN = new ClientPath(Optional.empty(), Optional.empty(), "");
+
+    record Detour(Listen listen, DirectReturn directReturn) {
+
+        /** What is wrong with a target that answers at its own address, but not by this way. */
+        String lack() {
+            return "it answers at its own address, but not at the VIP "
+                    + listen.address().orElseThrow() + ": it lacks that address"
+                    + (directReturn.isTunnel() ? " or the tunnel" : "")
+                    + ", or does not listen on it; see weir backend";
+        }
+    }
+
+    ClientPath withHeader(Optional<ProxyProtocol> other) {
+        return new ClientPath(other, detour, proxy);
+    }
+
+    static ClientPath of(Proxy proxy) {
+        return new ClientPath(
+                proxy.option(ProxyOption.PROXY_PROTOCOL),
+                proxy.directReturn()
+                        .filter(_ -> proxy.listen().address().isPresent())
+                        .map(directReturn -> new Detour(proxy.listen(), directReturn)),
+                proxy.name());
+    }
+}

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.probe;
+
+import io.weir.model.CheckOptions;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.function.BooleanSupplier;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * The engine of all checks that talk to their target: it sends, and reads until the answer contains what is expected. Bytes are
+ * characters of ISO 8859-1 here, so that one kind of pattern serves text and binary protocols.
+ */
+final class SendExpect {
+    private static final int MAX_BYTES = 65_536;
+    private static final int QUOTED = 80;
+
+    interface Sender {
+        void send(byte[] bytes) throws IOException;
+    }
+
+    interface Receiver {
+        /** @return how many bytes it has read; -1 at the end */
+        int receive(byte[] buffer) throws IOException;
+    }
+
+    /** The target has answered, but not as it should. */
+    static final class UnexpectedException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        UnexpectedException(String message) {
+            super(message);
+        }
+    }
+
+    private final Sender sender;
+    private final Receiver receiver;
+    private final BooleanSupplier isOver;
+    private final StringBuilder received = new StringBuilder();
+
+    /** @param isOver whether the check's time has run out */
+    SendExpect(Sender sender, Receiver receiver, BooleanSupplier isOver) {
+        this.sender = sender;
+        this.receiver = receiver;
+        this.isOver = isOver;
+    }
+
+    SendExpect send(String bytes) throws IOException {
+        sender.send(bytes.getBytes(StandardCharsets.ISO_8859_1));
+        return this;
+    }
+
+    /** Reads until the pattern is found. What follows it is left for the next call. */
+    MatchResult expect(Pattern pattern) throws IOException {
+        byte[] part = new byte[4096];
+        while (true) {
+            Optional<MatchResult> found = find(pattern);
+            if (found.isPresent()) {
+                received.delete(0, found.get().end());
+                return found.get();
+            }
+            if (received.length() >= MAX_BYTES) {
+                throw unexpected();
+            }
+            try {
+                int read = receiver.receive(part);
+                if (read < 0) {
+                    throw new EOFException("the answer ended early");
+                }
+                received.append(new String(part, 0, read, StandardCharsets.ISO_8859_1));
+            } catch (IOException ended) {
+                throw received.isEmpty() ? ended : unexpected();
+            }
+        }
+    }
+
+    void run(List<CheckOptions.Step> steps) throws IOException {
+        for (CheckOptions.Step step : steps) {
+            if (step.send().isPresent()) {
+                sender.send(step.send().get().bytes());
+            }
+            if (step.expect().isPresent()) {
+                expect(step.expect().get().pattern());
+            }
+        }
+    }
+
+    private UnexpectedException unexpected() {
+        return new UnexpectedException("an unexpected answer: \"" + printable(received) + "\"");
+    }
+
+    /** An operator's pattern may take very long or recurse very deeply on some answers, so the search ends with the check. */
+    private Optional<MatchResult> find(Pattern pattern) throws UnexpectedException {
+        try {
+            Matcher matcher = pattern.matcher(new Watched(received.toString(), isOver));
+            return matcher.find() ? Optional.of(matcher.toMatchResult()) : Optional.empty();
+        } catch (CancellationException | StackOverflowError tooHard) {
+            throw new UnexpectedException("the search for the expected pattern did not end: write a simpler one");
+        }
+    }
+
+    private record Watched(String text, BooleanSupplier isOver) implements CharSequence {
+        @Override
+        public char charAt(int index) {
+            if (isOver.getAsBoolean()) {
+                throw new CancellationException();
+            }
+            return text.charAt(index);
+        }
+
+        @Override
+        public int length() {
+            return text.length();
+        }
+
+        @Override
+        public CharSequence subSequence(int start, int end) {
+            return text.subSequence(start, end);
+        }
+
+        @Override
+        public String toString() {
+            return text;
+        }
+    }
+
+    /** The beginning of what a target has said, fit for a log and a terminal. */
+    static String printable(CharSequence bytes) {
+        String line = bytes.toString().strip().lines().findFirst().orElse("").replaceAll("[^\\x20-\\x7e]", ".");
+        return line.length() > QUOTED ? line.substring(0, QUOTED) + "…" : line;
+    }
+
+    /** A number as so many bytes, the highest first. */
+    static String bigEndian(int number, int bytes) {
+        return new StringBuilder(littleEndian(number, bytes)).reverse().toString();
+    }
+
+    static String littleEndian(int number, int bytes) {
+        return IntStream.range(0, bytes)
+                .mapToObj(i -> Character.toString(number >>> Byte.SIZE * i & 0xff))
+                .collect(Collectors.joining());
+    }
+}

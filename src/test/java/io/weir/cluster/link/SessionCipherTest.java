@@ -1,0 +1,77 @@
+package io.weir.cluster.link;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.linux.NativeGcm;
+import java.nio.ByteBuffer;
+import java.security.GeneralSecurityException;
+import java.util.Arrays;
+import java.util.Random;
+import javax.crypto.Cipher;
+import javax.crypto.SecretKey;
+import javax.crypto.spec.GCMParameterSpec;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Large frames are sealed by libcrypto and small ones by Java. A peer may have only Java's cipher for both. */
+class SessionCipherTest {
+
+    private static final byte TYPE = 7;
+    private static final SecretKey KEY =
+            Pair.ONE.keys().getFirst().derive(new byte[0], new byte[32], ClusterKey.ascii("a test"));
+
+    private static byte[] content(int length) {
+        byte[] content = new byte[length];
+        new Random(length).nextBytes(content);
+        return content;
+    }
+
+    private static byte[] byJava(long frame, byte[] content) throws GeneralSecurityException {
+        Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
+        byte[] nonce = ByteBuffer.allocate(12).putLong(4, frame).array();
+        cipher.init(Cipher.ENCRYPT_MODE, KEY, new GCMParameterSpec(128, nonce));
+        return cipher.doFinal(
+                ByteBuffer.allocate(1 + content.length).put(TYPE).put(content).array());
+    }
+
+    @Test
+    void this_host_has_libcrypto_so_that_both_ways_are_tested() {
+        assertThat(NativeGcm.OF_THIS_HOST).isPresent();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 8174, 8175, 8191, 8192, 65_537, 1 << 20})
+    void frames_of_any_size_are_those_of_javas_cipher(int length) throws GeneralSecurityException {
+        byte[] content = content(length);
+        SessionCipher sender = new SessionCipher(KEY);
+        SessionCipher receiver = new SessionCipher(KEY);
+        for (int frame = 0; frame < 3; frame++) {
+            byte[] expected = byJava(frame, content);
+            byte[] sealed = new byte[4 + expected.length];
+            assertThat(sender.seal(TYPE, content, sealed, 4)).isEqualTo(expected.length);
+            assertThat(Arrays.copyOfRange(sealed, 4, sealed.length)).isEqualTo(expected);
+
+            byte[] opened = new byte[1 + length];
+            assertThat(receiver.open(expected, expected.length, opened)).isEqualTo(1 + length);
+            assertThat(opened[0]).isEqualTo(TYPE);
+            assertThat(Arrays.copyOfRange(opened, 1, opened.length)).isEqualTo(content);
+        }
+    }
+
+    @Test
+    void a_large_frame_that_is_changed_or_repeated_does_not_open() throws GeneralSecurityException {
+        byte[] sealed = byJava(0, content(20_000));
+        SessionCipher receiver = new SessionCipher(KEY);
+        byte[] out = new byte[sealed.length];
+        for (int at : new int[] {0, 10_000, sealed.length - 17, sealed.length - 16, sealed.length - 1}) {
+            byte[] changed = sealed.clone();
+            changed[at] ^= 1;
+            assertThat(receiver.open(changed, changed.length, out)).isNegative();
+            assertThat(out).containsOnly(0);
+        }
+        assertThat(receiver.open(sealed, sealed.length, out)).isEqualTo(20_001);
+        assertThat(receiver.open(sealed, sealed.length, out)).isNegative();
+        assertThat(receiver.isAgain(sealed, sealed.length, 1)).isTrue();
+    }
+}

@@ -1,0 +1,69 @@
+package io.weir.linux.net;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.linux.KernelException;
+import io.weir.linux.NetworkNamespace;
+import io.weir.testing.LabTest;
+import io.weir.testing.Namespaces;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+@LabTest
+class RateLimitedVethTest {
+
+    private final Namespaces namespaces = new Namespaces("pair");
+
+    @AfterEach
+    void cleanUp() {
+        namespaces.close();
+    }
+
+    @Test
+    void a_pair_is_up_without_addresses_and_lets_a_limited_number_of_packets_through() throws Exception {
+        namespaces.make("a");
+        NetworkNamespace.run(namespaces.path("a"), () -> {
+            assertThat(RateLimitedVeth.find("one", "two")).isEmpty();
+            RateLimitedVeth pair = RateLimitedVeth.open("one", "two", 1000, 1 << 20);
+            assertThat(RateLimitedVeth.find("one", "two")).contains(pair);
+            assertThat(pair)
+                    .isEqualTo(new RateLimitedVeth(
+                            NetworkInterfaces.index("one").orElseThrow(),
+                            NetworkInterfaces.index("two").orElseThrow()));
+            assertThatThrownBy(() -> RateLimitedVeth.open("one", "three", 1000, 1 << 20))
+                    .isInstanceOf(KernelException.class)
+                    .hasMessageContaining("creating the interfaces one and three");
+            return null;
+        });
+        assertThat(namespaces.in("a", "ip -br link show up"))
+                .contains("one@two")
+                .contains("two@one");
+        assertThat(namespaces.in("a", "ip address show one; ip address show two"))
+                .doesNotContain("inet");
+        // 61,500 bytes each, with the overhead
+        assertThat(namespaces.in("a", "tc qdisc show dev one")).contains("tbf", "rate 492Mbit", "overhead 60000");
+
+        NetworkNamespace.run(namespaces.path("a"), () -> {
+            RateLimitedVeth.remove("two");
+            RateLimitedVeth.remove("two");
+            return null;
+        });
+        assertThat(namespaces.in("a", "ip -br link")).doesNotContain("one");
+    }
+
+    @Test
+    void a_pair_that_was_not_finished_or_was_changed_is_mended() throws Exception {
+        namespaces.make("a");
+        namespaces.in("a", "ip link add one type veth peer name two");
+        RateLimitedVeth pair = NetworkNamespace.run(namespaces.path("a"), () -> RateLimitedVeth.open("one", "two", 1000, 1 << 20));
+        assertThat(namespaces.in("a", "ip -br link show up")).contains("one@two", "two@one");
+        assertThat(namespaces.in("a", "tc qdisc show dev one")).contains("tbf", "rate 492Mbit");
+
+        namespaces.in("a", "ip link set one down && tc qdisc replace dev one root pfifo");
+        assertThat(NetworkNamespace.run(namespaces.path("a"), () -> RateLimitedVeth.open("one", "two", 1000, 1 << 20)))
+                .isEqualTo(pair);
+        assertThat(namespaces.in("a", "ip -br link show up")).contains("one@two", "two@one");
+        assertThat(namespaces.in("a", "tc qdisc show dev one")).contains("tbf", "rate 492Mbit");
+    }
+}

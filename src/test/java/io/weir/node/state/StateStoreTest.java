@@ -1,0 +1,342 @@
+package io.weir.node.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.engine.Snapshot;
+import io.weir.engine.facts.Event;
+import io.weir.engine.facts.Event.HealthChanged.Checked;
+import io.weir.engine.image.Image;
+import io.weir.engine.image.TargetCounters;
+import io.weir.engine.loop.Engine;
+import io.weir.engine.loop.Outbox;
+import io.weir.model.Desired;
+import io.weir.model.Endpoint;
+import io.weir.model.Group;
+import io.weir.model.HealthCheck;
+import io.weir.model.Listen;
+import io.weir.model.Protocol;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyTarget;
+import io.weir.model.Settings;
+import io.weir.model.Target;
+import io.weir.policy.Drain;
+import io.weir.policy.HealthTrack.Status;
+import io.weir.testing.CheckedSettings;
+import io.weir.testing.MemoryDataplane;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Processes follow each other over one data path in memory and the same files. */
+class StateStoreTest {
+
+    private static final StateFile.Origin RESTART = new StateFile.Origin("boot-1", "/etc/weir/weir.edn", true);
+    private static final StateFile.Origin REBOOT = new StateFile.Origin("boot-2", "/etc/weir/weir.edn", false);
+    private static final Settings CHECKED = CheckedSettings.of(HealthCheck.DEFAULT);
+
+    /** As the first version of the format was written. Every later version must read it. */
+    private static final String VERSION_1 = """
+            weir-state 1
+            boot boot-1
+            configuration /etc/weir/weir.edn
+            drain web 127.0.0.1:1 1000 30000 7 2 timeout 31000
+            drain web 127.0.0.1:2 1000 30000 7 0 completed 2000
+            drain web [fe80::1%eth0]:any 1000 30000 7 3 draining
+            forced web 127.0.0.1:3 down
+            circuit web 127.0.0.1:4 1000 12 held opened by the operator
+            circuit web 127.0.0.1:5 50000 12 half-open 0.25
+            interface eth1 detached
+            peer lb-2
+            inherited web 127.0.0.1:2
+            shared-drain web 127.0.0.1:1 1000 0 lb-2 30000
+            shared-forced web 127.0.0.1:3 1000 1 lb-1 down
+            shared-circuit web 127.0.0.1:4 1000 2 lb-1 3 held opened by the operator
+            shared-drain web 127.0.0.1:5 900 0 lb-2 30000 900 0 lb-2
+            shared-forced web 127.0.0.1:5 1000 3 lb-1 auto
+            health web 127.0.0.1:1 1000 down connection refused
+            recovery web 127.0.0.1:2 1000
+            end
+            """;
+
+    @TempDir
+    Path directory;
+
+    private MemoryDataplane dataplane = new MemoryDataplane();
+    private final List<Node> nodes = new ArrayList<>();
+    private long now = 1_000_000;
+
+    /** One process. It is never closed before the next one starts, as after a crash. */
+    private final class Node {
+
+        final Engine engine = new Engine(dataplane, _ -> 0, TargetCounters.NONE, () -> now, Outbox.NONE);
+        final StateStore keeper;
+
+        Node(StateFile.Origin origin, Desired desired) {
+            nodes.forEach(earlier -> earlier.engine.close());
+            nodes.add(this);
+            keeper = new StateStore(decisions(), observations(), origin, engine, Optional.empty());
+            keeper.restore(desired, Optional.of(dataplane.read()).filter(_ -> keeper.isInherited()), _ -> List.of());
+            engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2), "eth1", new Event.Link(3))));
+            command(new Event.Apply(desired));
+            keeper.start();
+        }
+
+        void command(Event.Command command) {
+            CompletableFuture<Snapshot> answer = engine.submit(command);
+            engine.runOnce(now);
+            answer.join();
+            keeper.flush();
+        }
+
+        void found(int port, Status status) {
+            engine.tell(new Event.HealthChanged(Map.of(
+                    target(port), Optional.of(new Checked(status, status == Status.HEALTHY ? "" : "HTTP 500\nend")))));
+            engine.runOnce(now);
+            keeper.flush();
+        }
+
+        void drain(int port) {
+            command(new Event.StartDrain(Optional.empty(), target(port).endpoint(), Optional.empty()));
+        }
+
+        List<String> reasons() {
+            return engine.snapshot().proxies().getFirst().targets().stream()
+                    .map(target -> target.reason().text())
+                    .toList();
+        }
+    }
+
+    @AfterEach
+    void close() {
+        nodes.forEach(node -> node.engine.close());
+        nodes.forEach(node -> node.keeper.close());
+    }
+
+    private Path decisions() {
+        return directory.resolve("lib/state");
+    }
+
+    private Path observations() {
+        return directory.resolve("health");
+    }
+
+    private static ProxyTarget target(int port) {
+        return new ProxyTarget("web", Endpoint.of("127.0.0.1", port));
+    }
+
+    private static Desired desired(Settings settings, int... ports) {
+        Group group = new Group(IntStream.of(ports)
+                .mapToObj(port -> Target.of(target(port).endpoint(), 10))
+                .toList());
+        Listen listen = new Listen(List.of("eth0", "eth1"), 80, Optional.empty(), Set.of(Protocol.TCP));
+        return new Desired(
+                List.of(new Proxy("web", listen, group, List.of(), List.of(), false, Optional.empty())), settings);
+    }
+
+    /** A group of up to eight targets must have weights that sum to 100. */
+    private static Desired ten(Settings settings, int... first) {
+        return desired(
+                settings,
+                IntStream.concat(IntStream.of(first), IntStream.rangeClosed(first.length + 1, 10))
+                        .toArray());
+    }
+
+    private Node withEverything() {
+        Node node = new Node(RESTART, ten(CHECKED));
+        IntStream.rangeClosed(1, 10)
+                .forEach(port -> node.found(port, port == 4 || port == 5 ? Status.UNHEALTHY : Status.HEALTHY));
+        node.drain(1);
+        node.command(new Event.ForceHealth("web", target(2).endpoint(), Optional.of(false)));
+        node.command(new Event.ForceCircuit(Optional.empty(), target(3).endpoint(), Event.CircuitAction.OPEN));
+        node.found(5, Status.HEALTHY);
+        node.command(new Event.DetachInterfaces(List.of("eth1")));
+        return node;
+    }
+
+    @Test
+    void a_restart_writes_nothing_to_the_data_path_and_knows_every_reason() {
+        withEverything();
+        Image before = dataplane.read();
+
+        Node node = new Node(RESTART, ten(CHECKED));
+
+        assertThat(dataplane.read()).isEqualTo(before);
+        assertThat(node.reasons())
+                .startsWith(
+                        "drained",
+                        "administratively down",
+                        "circuit open: opened by the operator",
+                        "unhealthy: HTTP 500 end",
+                        "recovering 25 %");
+        assertThat(before.hooks()).containsOnlyKeys("eth0");
+    }
+
+    @Test
+    void after_a_reboot_the_operators_decisions_hold_and_all_targets_are_unchecked() throws IOException {
+        withEverything().keeper.close();
+        Files.delete(observations());
+        dataplane = new MemoryDataplane();
+
+        Node node = new Node(REBOOT, ten(CHECKED));
+        node.found(6, Status.HEALTHY);
+
+        assertThat(node.reasons())
+                .startsWith(
+                        "drained",
+                        "administratively down",
+                        "circuit open: opened by the operator",
+                        "unhealthy: not checked yet",
+                        "unhealthy: not checked yet");
+        assertThat(dataplane.read().hooks()).containsOnlyKeys("eth0");
+    }
+
+    @Test
+    void what_was_undone_or_removed_stays_forgotten_and_old_results_do_not_count_without_checks() {
+        Node first = withEverything();
+        first.command(new Event.Undrain(Optional.empty(), target(1).endpoint()));
+        first.command(new Event.Apply(ten(CHECKED, 1, 20)));
+        first.keeper.close();
+
+        Node node = new Node(RESTART, ten(Settings.DEFAULT));
+
+        assertThat(node.engine.snapshot().conditions().drains()).isEmpty();
+        assertThat(node.engine.snapshot().conditions().forced()).isEmpty();
+        assertThat(node.engine.snapshot().conditions().health()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "boot-1, /etc/weir/other.edn, true, true",
+        "boot-2, /etc/weir/other.edn, false, true",
+        "boot-1, /etc/weir/weir.edn, false, true",
+        "boot-1, /etc/weir/other.edn, false, false",
+        "boot-1, '', false, false"
+    })
+    void only_another_load_balancer_in_the_place_of_a_detached_one_begins_without_drains(
+            String boot, String file, boolean isAdopted, boolean isKept) {
+        new Node(RESTART, ten(Settings.DEFAULT)).drain(1);
+
+        Node node = new Node(new StateFile.Origin(boot, file, isAdopted), ten(Settings.DEFAULT));
+
+        assertThat(node.engine.snapshot().conditions().isDrained(target(1))).isEqualTo(isKept);
+    }
+
+    @Test
+    void every_line_of_version_1_is_read_and_written_again_as_it_was() {
+        StateLines format = new StateLines(500, 49_500);
+        StoredState state = StoredState.empty();
+        List<String> lines = VERSION_1.lines().toList();
+        List<String> body = lines.subList(3, lines.size() - 1);
+
+        body.forEach(line -> format.read(line, state));
+
+        assertThat(format.write(state)).isEqualTo(body);
+        assertThat(state.drains().get(target(1)))
+                .isEqualTo(new Drain.TimedOut(new Drain.Course(500, Duration.ofSeconds(30), 7, 2, Set.of()), 30_500));
+    }
+
+    @Test
+    void a_file_of_version_1_opens_whole() throws IOException {
+        Files.createDirectories(decisions().getParent());
+        Files.writeString(decisions(), VERSION_1);
+
+        Node node = new Node(REBOOT, ten(Settings.DEFAULT));
+
+        assertThat(node.keeper.trouble()).isEmpty();
+        assertThat(node.reasons())
+                .startsWith("drained", "drained", "administratively down", "circuit open: opened by the operator");
+    }
+
+    static Stream<Arguments> unreadable() {
+        return Stream.of(
+                Arguments.of("", "it does not begin with 'weir-state 1'"),
+                Arguments.of(VERSION_1.replace("weir-state 1", "weir-state 2"), "of a later version"),
+                Arguments.of(VERSION_1.substring(0, VERSION_1.indexOf("forced")), "its end is missing"),
+                Arguments.of(VERSION_1.replace(":3 down", ":3 sideways"), "line 7: 'sideways' is none of up, down"),
+                Arguments.of(VERSION_1.replace("eth1 detached", "eth1"), "line 10: it ends too early"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("unreadable")
+    void a_file_that_cannot_be_read_is_applied_in_no_part_and_is_kept_and_named_until_it_is_removed(
+            String text, String why) throws IOException {
+        Files.createDirectories(decisions().getParent());
+        Files.writeString(decisions(), text);
+        Path aside = directory.resolve("lib/state.unread");
+
+        Node node = new Node(REBOOT, ten(Settings.DEFAULT));
+        assertThat(node.reasons()).containsOnly("as configured");
+        node.drain(2);
+
+        assertThat(node.keeper.trouble().orElseThrow()).contains(why, aside.toString());
+        assertThat(aside).hasContent(text);
+        assertThat(new Node(RESTART, ten(Settings.DEFAULT)).keeper.trouble().orElseThrow())
+                .contains(aside.toString());
+        Files.delete(aside);
+        assertThat(node.keeper.trouble()).isEmpty();
+    }
+
+    @Test
+    void a_drain_that_cannot_be_stored_holds_and_is_named_until_it_is_stored() throws IOException {
+        Files.writeString(decisions().getParent(), "a file in the place of the directory");
+        Node node = new Node(RESTART, ten(Settings.DEFAULT));
+        node.keeper.flush();
+        assertThat(node.keeper.trouble()).isEmpty();
+
+        node.drain(1);
+        assertThat(node.reasons()).startsWith("drained");
+        assertThat(node.keeper.trouble().orElseThrow()).startsWith("cannot write " + decisions());
+
+        Files.delete(decisions().getParent());
+        node.keeper.flush();
+        assertThat(node.keeper.trouble()).isEmpty();
+        assertThat(decisions()).content().contains("drain web 127.0.0.1:1 ");
+    }
+
+    @Test
+    void the_tables_of_a_version_that_stored_nothing_tell_what_was_drained_and_what_was_dead() throws IOException {
+        try (ServerSocket alive = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
+            int port = alive.getLocalPort();
+            Node earlier = new Node(RESTART, ten(CHECKED, port));
+            IntStream.rangeClosed(2, 10)
+                    .forEach(other -> earlier.found(other, other == 2 ? Status.UNHEALTHY : Status.HEALTHY));
+            earlier.drain(port);
+            earlier.keeper.close();
+            Files.delete(decisions());
+            Files.delete(observations());
+
+            Node node = new Node(RESTART, ten(CHECKED, port, 2, 30));
+
+            assertThat(node.reasons())
+                    .startsWith(
+                            "drained",
+                            "unhealthy: connection refused",
+                            "unhealthy: not checked yet",
+                            "took over from drained and unhealthy targets");
+            node.keeper.flush();
+            StoredState stored = new StateFile(decisions(), RESTART, new StateLines(0, Long.MAX_VALUE)).read();
+            assertThat(stored.drains()).containsOnlyKeys(target(port));
+            assertThat(stored.shareable().drains())
+                    .as("a guess is not told to peers")
+                    .isEmpty();
+        }
+    }
+}

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.policy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.testing.Seed;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class RoundRobinTableTest {
+
+    @Test
+    void a_heavy_target_does_not_take_its_turns_in_a_row() {
+        assertThat(RoundRobinTable.slots(new int[] {4, 2, 1}, 7)).containsExactly(0, 1, 0, 2, 0, 1, 0);
+        assertThat(RoundRobinTable.slots(new int[] {5, 1, 1}, 7)).containsExactly(0, 1, 0, 0, 0, 2, 0);
+    }
+
+    @Test
+    void from_any_turn_on_each_target_is_within_a_few_connections_of_its_share_and_whole_rounds_are_exact() {
+        Seed.times(200, random -> {
+            int[] weights = random.ints(2 + random.nextInt(7), 1, 20).toArray();
+            int round = IntStream.of(weights).sum();
+            int[] slots =
+                    RoundRobinTable.slots(weights, RoundRobinTable.sizes(weights, List.of(4099)).getFirst());
+            int first = random.nextInt(slots.length);
+            int[] taken = new int[weights.length];
+            for (int turn = 1; turn <= 2 * slots.length; turn++) {
+                taken[slots[(first + turn) % slots.length]]++;
+                for (int target = 0; target < weights.length; target++) {
+                    double share = (double) weights[target] / round;
+                    assertThat(Math.abs(taken[target] - turn * share))
+                            .isLessThan(turn % round == 0 ? 1e-6 : 1 + share * weights.length);
+                }
+            }
+        });
+    }
+}
