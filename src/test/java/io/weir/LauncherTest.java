@@ -25,7 +25,8 @@ class LauncherTest {
     record Ended(int status, String output) {}
 
     @ParameterizedTest
-    @ValueSource(strings = {"CliTest,NodeComandsTest", "io.weir.cli.commands.CliTest NodeComandsTest#any", "NodeComands*"})
+    @ValueSource(
+            strings = {"CliTest,NodeComandsTest", "io.weir.cli.commands.CliTest NodeComandsTest#any", "NodeComands*"})
     void a_test_that_is_not_there_is_an_error_that_names_near_ones(String names) throws Exception {
         List<String> command = new ArrayList<>(List.of("./weir", "test"));
         command.addAll(List.of(names.split(" ")));

@@ -65,7 +65,9 @@ public final class SealedLinks {
                 Links from = links("from", keys, new AtomicLong())) {
             to.start();
             OutgoingLink link = from.keep(
-                    DialTarget.at(new PeerAddress("127.0.0.1", to.port())), LinkKind.FLOWS, new OutgoingLink.Listener() {
+                    DialTarget.at(new PeerAddress("127.0.0.1", to.port())),
+                    LinkKind.FLOWS,
+                    new OutgoingLink.Listener() {
                         @Override
                         public void up(Identity peer) {
                             up.countDown();

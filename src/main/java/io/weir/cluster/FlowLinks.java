@@ -62,8 +62,8 @@ final class FlowLinks implements AutoCloseable {
     }
 
     private void dial(NodeId node, Route route) {
-        route.link =
-                Optional.of(links.keep(DialTarget.node(node, route.address), LinkKind.FLOWS, new OutgoingLink.Listener() {
+        route.link = Optional.of(
+                links.keep(DialTarget.node(node, route.address), LinkKind.FLOWS, new OutgoingLink.Listener() {
                     @Override
                     public void up(Identity peer) {
                         isUp(node, route, peer);

@@ -165,7 +165,8 @@ public final class SharedText {
         return new Edn.Table(entries, document.line());
     }
 
-    private static void refuseForeignFiles(Edn value, Optional<Path> lists, Set<String> supplied, ConfigFindings findings) {
+    private static void refuseForeignFiles(
+            Edn value, Optional<Path> lists, Set<String> supplied, ConfigFindings findings) {
         if (value instanceof Edn.Vector vector) {
             vector.items().forEach(item -> refuseForeignFiles(item, lists, supplied, findings));
         } else if (value instanceof Edn.Table table) {

@@ -26,7 +26,7 @@ final class Rendezvous {
 
     private static long weight(long fingerprint, NodeId node) {
         // Without the target: nodes may know different targets for the flow.
-        return FlowFingerprint.mix(
-                FlowFingerprint.identity(fingerprint) + FlowFingerprint.mix(node.name().hashCode()));
+        return FlowFingerprint.mix(FlowFingerprint.identity(fingerprint)
+                + FlowFingerprint.mix(node.name().hashCode()));
     }
 }

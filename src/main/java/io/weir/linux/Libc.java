@@ -58,7 +58,8 @@ public final class Libc {
     }
 
     /** Maps a descriptor into shared memory, which is unmapped when the arena closes. */
-    public static MemorySegment map(String operation, int descriptor, long offset, long bytes, int protection, Arena arena) {
+    public static MemorySegment map(
+            String operation, int descriptor, long offset, long bytes, int protection, Arena arena) {
         MemorySegment address = (MemorySegment)
                 MMAP.checkErrno(operation, MemorySegment.NULL, bytes, protection, MAP_SHARED, descriptor, offset);
         return address.reinterpret(bytes, arena, mapped -> MUNMAP.callErrno(mapped, bytes));

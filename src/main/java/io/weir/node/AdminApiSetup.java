@@ -59,10 +59,7 @@ public final class AdminApiSetup {
     }
 
     static ManagedNode managedNode(
-            Node node,
-            VipReadiness participation,
-            Optional<ManagedNode.Reload> reload,
-            Configurations configurations) {
+            Node node, VipReadiness participation, Optional<ManagedNode.Reload> reload, Configurations configurations) {
         return new ManagedNode(
                 node,
                 node.operations()::setWeight,

@@ -61,10 +61,9 @@ public final class Daemon implements RunningNode {
                 .map(file -> new ConfigSource(
                         file,
                         request.statistics(),
-                        node
-                                .revisions()
-                                .<UnaryOperator<ConfigSource.Wanted>>map(revisions ->
-                                        new OwnFile(revisions, node::replaceOwn, request.desired()))
+                        node.revisions()
+                                .<UnaryOperator<ConfigSource.Wanted>>map(
+                                        revisions -> new OwnFile(revisions, node::replaceOwn, request.desired()))
                                 .orElse(UnaryOperator.identity())));
         this.record = ReloadRecord.open(ReloadRecord.of(settings.pinPath()));
         this.servers = new ManagementServers(
@@ -72,13 +71,7 @@ public final class Daemon implements RunningNode {
                         admin, AdminApiSetup.managedNode(node, participation, adminReload(), configurations())),
                 page -> MetricsServer.start(page, node.allMetrics()));
         this.reload = new Reload(
-                node,
-                node::unresolved,
-                node::rereadKeys,
-                servers,
-                node.reloads(),
-                record,
-                this::reloadEnded);
+                node, node::unresolved, node::rereadKeys, servers, node.reloads(), record, this::reloadEnded);
         this.requests = new ReloadRequests(this::reload);
         this.watch = request.file().filter(_ -> request.watch()).map(file -> new ConfigWatch(file, this::fileChanged));
         source.ifPresent(_ -> reload.unsaved().read(request.desired()));
@@ -93,8 +86,7 @@ public final class Daemon implements RunningNode {
         record.recordConfiguration(configuration().orElseThrow());
         record.recordOwnFile(request.desired());
         keepLists();
-        node
-                .outages()
+        node.outages()
                 .addSingle(Outage.Kind.CONFIG_UNSAVED, reload.unsaved()::warning)
                 .afterLook(new ConfigOutages(settings.pinPath())::write);
         requests.start();
@@ -145,8 +137,7 @@ public final class Daemon implements RunningNode {
     }
 
     private Configurations configurations() {
-        return new AdminApiSetup.NodeConfigurations(
-                node.shared(), reload.unsaved(), source.map(ConfigSource::file));
+        return new AdminApiSetup.NodeConfigurations(node.shared(), reload.unsaved(), source.map(ConfigSource::file));
     }
 
     @Override

@@ -20,7 +20,6 @@ import io.weir.api.Routes;
 import io.weir.api.SniRoutes;
 import io.weir.api.Stats;
 import io.weir.cluster.SharedFacts;
-import io.weir.config.ConfigException;
 import io.weir.config.RunConditions;
 import io.weir.dataplane.KernelCounts;
 import io.weir.dataplane.KernelDataplane;
@@ -144,8 +143,7 @@ public final class Node implements Operations {
         Outbox peers = facts.<Outbox>map(shared -> shared).orElse(Outbox.NONE);
         this.engine = resources.add(new Engine(dataplane, dataplane, dataplane, peers), Engine::close);
         this.keeper = resources.add(
-                new StateStore(desired.settings().pinPath(), file, pins.isAdopted(), engine, facts),
-                StateStore::close);
+                new StateStore(desired.settings().pinPath(), file, pins.isAdopted(), engine, facts), StateStore::close);
         Optional<Image> inherited = keeper.isInherited() ? Optional.of(dataplane.read()) : Optional.empty();
         engine.start();
         resources.add(new NoticeLog(engine.subscribe(NoticeLog.CAPACITY)), NoticeLog::close);
@@ -333,7 +331,12 @@ public final class Node implements Operations {
 
     private void watchOutages(Path pinPath) {
         NodeOutages.connect(
-                outages, this, vips, counts, forwarding, new VipOwnerRecord(HeldVips.holdings(pinPath), pins.isAdopted()));
+                outages,
+                this,
+                vips,
+                counts,
+                forwarding,
+                new VipOwnerRecord(HeldVips.holdings(pinPath), pins.isAdopted()));
         resources.add(outages, OutageWatch::close).start();
     }
 

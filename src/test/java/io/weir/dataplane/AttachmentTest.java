@@ -214,7 +214,8 @@ class AttachmentTest extends KernelDataplaneFixture {
             assertThat(Detach.everythingUnder(pins))
                     .contains("detached xdp@front", "detached tc-egress@front")
                     .anyMatch(line -> line.contains("restored net.ipv6.conf.all.forwarding = 0"));
-            assertThat(Xdp.query(NetworkInterfaces.index("front").orElseThrow())).isEmpty();
+            assertThat(Xdp.query(NetworkInterfaces.index("front").orElseThrow()))
+                    .isEmpty();
             assertThat(Detach.everythingUnder(pins)).isEmpty();
             return null;
         });
@@ -244,7 +245,9 @@ class AttachmentTest extends KernelDataplaneFixture {
             try (KernelDataplane dataplane = open(settings)) {
                 namespaces.in("lb", "ip link delete " + line);
                 dataplane.networkChanged();
-                assertThat(NetworkInterfaces.index(line)).as("removed while it runs").isPresent();
+                assertThat(NetworkInterfaces.index(line))
+                        .as("removed while it runs")
+                        .isPresent();
             }
             assertThat(Detach.everythingUnder(pins)).contains("removed the interface " + line);
             assertThat(NetworkInterfaces.index(line)).isEmpty();

@@ -202,7 +202,8 @@ class PeerFlowsTest {
                 Arena arena = Arena.ofConfined()) {
             shadows.put(PEER, List.of(flow(0), flow(1)));
             shadows.put(new NodeId("another"), List.of(flow(2)));
-            owners.update(arena.allocateFrom(ValueLayout.JAVA_INT, 1), FlowCommandAbi.ShadowOwner.LAYOUT.allocate(arena));
+            owners.update(
+                    arena.allocateFrom(ValueLayout.JAVA_INT, 1), FlowCommandAbi.ShadowOwner.LAYOUT.allocate(arena));
         }
         try (KernelDataplane after = open(100);
                 ShadowTable shadows = after.shadows(() -> PROXIES)) {

@@ -44,7 +44,17 @@ class RefusedProgramTest {
     @Test
     void a_card_gets_tc_and_its_driver_is_not_blamed() {
         NetworkLink card = new NetworkLink(
-                2, "eth0", NetworkInterfaces.ARPHRD_ETHER, Optional.empty(), 1, 1500, 0, 0, true, false, Optional.of("pci"));
+                2,
+                "eth0",
+                NetworkInterfaces.ARPHRD_ETHER,
+                Optional.empty(),
+                1,
+                1500,
+                0,
+                0,
+                true,
+                false,
+                Optional.of("pci"));
         try (BpfObjects objects = BpfObjects.load(new ObjectFiles(Map.of("weir_xdp", unchecked)), new Sizes(1000))) {
             assertThat(ModeChoice.loaded(card, XdpMode.AUTO, ModeChoice.of(card, XdpMode.AUTO, false), objects))
                     .isEqualTo(new Attachment(

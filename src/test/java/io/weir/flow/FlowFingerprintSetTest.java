@@ -185,8 +185,8 @@ class FlowFingerprintSetTest {
         long[] sums = new long[Long.SIZE];
         BitSet[] members = new BitSet[Long.SIZE];
         for (int i = 0; i < bucket.size(); i++) {
-            long sum =
-                    FlowFingerprint.of(bucket.get(i), SECRET) | 1; // the lowest bit, which none has: whether they are even
+            long sum = FlowFingerprint.of(bucket.get(i), SECRET)
+                    | 1; // the lowest bit, which none has: whether they are even
             BitSet of = new BitSet();
             of.set(i);
             while (sum != 0 && sums[Long.numberOfTrailingZeros(sum)] != 0) {

@@ -89,7 +89,8 @@ final class Flows {
             case BUCKET_SUMS ->
                 new FlowFrame.BucketSums(
                         head,
-                        random.ints(FlowFingerprint.BUCKETS, 0, Integer.MAX_VALUE).toArray(),
+                        random.ints(FlowFingerprint.BUCKETS, 0, Integer.MAX_VALUE)
+                                .toArray(),
                         random.longs(FlowFingerprint.BUCKETS).toArray());
             case SILENCE -> FlowFrame.Silence.FRAME;
             case ACK -> new FlowFrame.Ack(head.stream(), head.number());

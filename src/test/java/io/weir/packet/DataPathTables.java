@@ -323,7 +323,8 @@ public final class DataPathTables implements AutoCloseable {
 
     /** Ends a flow as an operator does, by the key of the client's packets. Returns whether there was one. */
     boolean end(Tables.Key key) {
-        return order(key, order -> FlowCommandAbi.FlowOrder.WORK.set(order, FlowCommandAbi.ORDER_END)) == FlowCommandAbi.ORDER_DONE;
+        return order(key, order -> FlowCommandAbi.FlowOrder.WORK.set(order, FlowCommandAbi.ORDER_END))
+                == FlowCommandAbi.ORDER_DONE;
     }
 
     /** Gives an order about one flow, and returns its result. */

@@ -21,8 +21,8 @@ class RoundRobinTableTest {
         Seed.times(200, random -> {
             int[] weights = random.ints(2 + random.nextInt(7), 1, 20).toArray();
             int round = IntStream.of(weights).sum();
-            int[] slots =
-                    RoundRobinTable.slots(weights, RoundRobinTable.sizes(weights, List.of(4099)).getFirst());
+            int[] slots = RoundRobinTable.slots(
+                    weights, RoundRobinTable.sizes(weights, List.of(4099)).getFirst());
             int first = random.nextInt(slots.length);
             int[] taken = new int[weights.length];
             for (int turn = 1; turn <= 2 * slots.length; turn++) {

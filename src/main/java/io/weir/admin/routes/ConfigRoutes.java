@@ -70,7 +70,8 @@ final class ConfigRoutes {
     }
 
     private static RouteResponse answer(ManagedNode.Outcome outcome) {
-        return RouteResponse.ok(new ReloadView(true, outcome.message(), MappedList.of(outcome.changes(), ChangeView::of)));
+        return RouteResponse.ok(
+                new ReloadView(true, outcome.message(), MappedList.of(outcome.changes(), ChangeView::of)));
     }
 
     private Desired desired() {

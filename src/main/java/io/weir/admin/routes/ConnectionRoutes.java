@@ -150,7 +150,8 @@ final class ConnectionRoutes {
                         .by(this::failed),
                 filtered(Route.get("connections/count", "The number of connections, including closing ones"))
                         .answers(Shape.of(CountView.class))
-                        .by(request -> RouteResponse.ok(new CountView(totals(request).connections()))),
+                        .by(request ->
+                                RouteResponse.ok(new CountView(totals(request).connections()))),
                 filtered(Route.get("connections/stats", "Connections by state, and their traffic"))
                         .answers(Shape.of(ConnectionStatsView.class))
                         .by(request -> RouteResponse.ok(view(totals(request)))));

@@ -89,7 +89,8 @@ record DiagnosisRoutes(ManagedNode node, EventStreams events) {
                         .query("udp", "true: it is UDP", Shape.of(boolean.class))
                         .query("sni", "the server name of its TLS hello", Shape.of(String.class))
                         .answers(Shape.of(Explanation.class))
-                        .by(request -> RouteResponse.ok(node.diagnosis().explain(question(request), node.cluster()::nameOf))),
+                        .by(request ->
+                                RouteResponse.ok(node.diagnosis().explain(question(request), node.cluster()::nameOf))),
                 Route.post(
                                 "trace",
                                 "Packets as they pass, as server-sent events; an event 'omitted' counts those that were left out")
@@ -130,8 +131,8 @@ record DiagnosisRoutes(ManagedNode node, EventStreams events) {
             try (Inspection.Trace trace = node.diagnosis()
                     .inspection()
                     .trace(filter)
-                    .orElseThrow(
-                            () -> new HttpError(409, "not-now", "another trace runs on this node; end that one first"))) {
+                    .orElseThrow(() ->
+                            new HttpError(409, "not-now", "another trace runs on this node; end that one first"))) {
                 response.setContentType("text/event-stream");
                 response.setHeader("X-Accel-Buffering", "no");
                 pump(trace, () -> number.get().equals(filter.proxy()), response.getOutputStream());

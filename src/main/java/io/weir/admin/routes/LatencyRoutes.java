@@ -39,10 +39,11 @@ final class LatencyRoutes {
         return List.of(Route.get(
                         "latencies", "How long targets take to answer and connections last, while statistics are kept")
                 .answers(Shape.listOf(LatenciesView.class))
-                .byListing(request -> RouteResponse.ok(new TreeMap<>(node.stats().latencies())
-                        .entrySet().stream()
-                                .map(entry -> view(entry.getKey(), entry.getValue()))
-                                .toList())));
+                .byListing(request ->
+                        RouteResponse.ok(new TreeMap<>(node.stats().latencies())
+                                .entrySet().stream()
+                                        .map(entry -> view(entry.getKey(), entry.getValue()))
+                                        .toList())));
     }
 
     private static LatenciesView view(Endpoint target, TargetLatencies latencies) {

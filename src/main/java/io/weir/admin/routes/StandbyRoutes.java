@@ -37,8 +37,8 @@ record StandbyRoutes(ManagedNode node) {
                                 "hand over even if no other node can carry the connections on",
                                 Shape.of(boolean.class))
                         .by(request -> RouteResponse.ok(standby.begin(request.flag("force"))
-                                .map(why ->
-                                        new RouteResponse.Done(false, "this node is in standby, but " + why + untilReboot()))
+                                .map(why -> new RouteResponse.Done(
+                                        false, "this node is in standby, but " + why + untilReboot()))
                                 .orElse(new RouteResponse.Done(
                                         true,
                                         "this node is in standby, and the VIPs have left it" + answersLeft()

@@ -61,8 +61,8 @@ final class TargetRoutes {
         List<Route> routes = new ArrayList<>();
         routes.add(Route.get("health", "Health and weights of the targets of all proxies")
                 .answers(Shape.listOf(HealthView.class))
-                .byListing(
-                        request -> RouteResponse.ok(health(node.operations().proxies().list()))));
+                .byListing(request ->
+                        RouteResponse.ok(health(node.operations().proxies().list()))));
         routes.add(Route.get("health/{proxy}", "Health and weights of a proxy's targets")
                 .with("proxy", "name of the proxy")
                 .answers(Shape.of(HealthView.class))
@@ -75,7 +75,8 @@ final class TargetRoutes {
                 .by(this::force));
         routes.add(Route.get("drains", "All drains, also those that are over until their target serves again")
                 .answers(Shape.listOf(DrainView.class))
-                .byListing(request -> RouteResponse.ok(views(node.operations().drains().list()))));
+                .byListing(request ->
+                        RouteResponse.ok(views(node.operations().drains().list()))));
         routes.add(Route.post("drains", "Drain a target: no new connections, the existing ones go on")
                 .takes(Shape.config("DrainRequest"))
                 .creates(Shape.listOf(DrainView.class))
@@ -83,8 +84,8 @@ final class TargetRoutes {
         routes.add(Route.get("drains/{target}", "The drains of a target, one for each proxy")
                 .with("target", TARGETS)
                 .answers(Shape.listOf(DrainView.class))
-                .by(request ->
-                        RouteResponse.ok(drains(request.path("target"), targets(request.path("target"), Optional.empty())))));
+                .by(request -> RouteResponse.ok(
+                        drains(request.path("target"), targets(request.path("target"), Optional.empty())))));
         routes.add(Route.delete("drains/{target}", "Give a drained target its weight back")
                 .with("target", TARGETS)
                 .query("proxy", PROXY, Shape.of(String.class))

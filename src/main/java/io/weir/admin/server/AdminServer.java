@@ -121,16 +121,23 @@ public final class AdminServer implements AutoCloseable {
         Route self = Route.get("openapi.json", "This document").answers(new Shape.Anything());
         List<Route> all =
                 Stream.concat(table.routes().stream(), Stream.of(self)).toList();
-        Route document = self.by(_ -> RouteResponse.ok(OpenApi.of(all, node.config().schemas(), node.version())));
+        Route document =
+                self.by(_ -> RouteResponse.ok(OpenApi.of(all, node.config().schemas(), node.version())));
         return new RouteTable(
                 Stream.concat(table.routes().stream(), Stream.of(document)).toList());
     }
 
     private static void addRoutes(
-            JavalinConfig config, RouteTable table, RequestFilter gate, KnownNames names, RequestMemoryLimits admission) {
+            JavalinConfig config,
+            RouteTable table,
+            RequestFilter gate,
+            KnownNames names,
+            RequestMemoryLimits admission) {
         config.routes.before(gate::pass);
-        config.routes.exception(Exception.class, (failed, context) -> refuse(context, names.hint(HttpErrors.of(failed))));
-        config.routes.exception(HttpResponseException.class, (failed, context) -> refuse(context, HttpErrors.of(failed)));
+        config.routes.exception(
+                Exception.class, (failed, context) -> refuse(context, names.hint(HttpErrors.of(failed))));
+        config.routes.exception(
+                HttpResponseException.class, (failed, context) -> refuse(context, HttpErrors.of(failed)));
         for (Route route : table.routes()) {
             config.routes.addHttpHandler(
                     HandlerType.findOrCreate(route.method().name()),

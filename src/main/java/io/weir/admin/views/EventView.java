@@ -78,7 +78,12 @@ public record EventView(
                 yield of("health", "target-forced", target, state, "by the operator");
             }
             case Notice.CircuitNotice(var target, var from, var to) ->
-                of("circuit", "circuit-" + HttpErrors.kebab(to.state()), target, HttpErrors.kebab(to.state()), to.why());
+                of(
+                        "circuit",
+                        "circuit-" + HttpErrors.kebab(to.state()),
+                        target,
+                        HttpErrors.kebab(to.state()),
+                        to.why());
             case Notice.DrainNotice(var target, var status) ->
                 of(
                         "drain",

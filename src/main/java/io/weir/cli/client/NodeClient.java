@@ -97,7 +97,8 @@ public final class NodeClient {
 
         /** A top-level string field. If it lies in the first bytes of the answer, this does not wait for the rest. */
         public Optional<String> peek(String field) {
-            return CliJson.peek(prefix.join(), field).or(() -> CliJson.peek(response().body(), field));
+            return CliJson.peek(prefix.join(), field)
+                    .or(() -> CliJson.peek(response().body(), field));
         }
 
         private Response response() {
@@ -173,8 +174,8 @@ public final class NodeClient {
             try {
                 for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                     if (line.startsWith("data:")
-                            && !reader.test(
-                                    CliJson.read(line.substring("data:".length()).getBytes(StandardCharsets.UTF_8)))) {
+                            && !reader.test(CliJson.read(
+                                    line.substring("data:".length()).getBytes(StandardCharsets.UTF_8)))) {
                         return true;
                     }
                 }

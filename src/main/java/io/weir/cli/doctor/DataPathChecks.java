@@ -104,7 +104,11 @@ public final class DataPathChecks {
         for (NetworkLink link : NetworkLink.all()) {
             XdpMode mode = modes.get(link.name());
             if (mode != null) {
-                findings.add(card(link, mode, NetworkInterfaces.driver(link.name()), NetworkInterfaces.mergesSegments(link.name())));
+                findings.add(card(
+                        link,
+                        mode,
+                        NetworkInterfaces.driver(link.name()),
+                        NetworkInterfaces.mergesSegments(link.name())));
             } else if (link.name().matches("weir-[0-9a-f]{8}-[0-3]") && !link.isUp()) {
                 findings.add(warning("early fragments or silent clients wait in vain while Weir's interface "
                         + link.name() + " is down: ip link set " + link.name() + " up"));

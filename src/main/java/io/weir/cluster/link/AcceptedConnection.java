@@ -33,7 +33,8 @@ final class AcceptedConnection {
 
     void serve() {
         try {
-            Optional<EncryptedFrame> frame = session.reader().next(session.kind().frameBytes());
+            Optional<EncryptedFrame> frame =
+                    session.reader().next(session.kind().frameBytes());
             while (frame.isPresent()) {
                 take(frame.get());
                 frame = session.reader().next(session.kind().frameBytes());

@@ -119,7 +119,8 @@ final class Handshake {
         if (requireForwardSecrecy && version == Hello.FIRST) {
             throw refused(Reply.tooOld(), LinkRefusal.NO_FORWARD_SECRECY, out);
         }
-        Reply reply = new Reply(version, Reply.Verdict.TAKEN, key.map(ClusterKey::id).orElse(0L), nonce());
+        Reply reply =
+                new Reply(version, Reply.Verdict.TAKEN, key.map(ClusterKey::id).orElse(0L), nonce());
         out.write(reply.bytes());
         Optional<KeyExchange> exchange = exchange(key, hello, reply, in, out);
         SessionKeys keys = exchange.isPresent()
@@ -144,7 +145,8 @@ final class Handshake {
 
     /** Empty for a session of version 1. */
     private Optional<KeyExchange> exchange(
-            Optional<ClusterKey> key, Hello hello, Reply reply, InputStream in, OutputStream out) throws RefusedLinkException {
+            Optional<ClusterKey> key, Hello hello, Reply reply, InputStream in, OutputStream out)
+            throws RefusedLinkException {
         if (reply.version() == Hello.FIRST) {
             if (requireForwardSecrecy) {
                 throw new RefusedLinkException(LinkRefusal.NO_FORWARD_SECRECY);

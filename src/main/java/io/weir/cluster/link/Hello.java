@@ -40,7 +40,8 @@ record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
                 .put(MARK)
                 .put(NEWEST)
                 .array();
-        return new Hello(kind, nonce, keyring.keys().stream().map(ClusterKey::id).toList());
+        return new Hello(
+                kind, nonce, keyring.keys().stream().map(ClusterKey::id).toList());
     }
 
     /** The newest version that both nodes speak. */

@@ -35,7 +35,11 @@ final class KeyExchange {
     private final OutputStream out;
 
     KeyExchange(
-            ClusterKey shared, Transcript greetings, Supplier<EphemeralKey> ephemeralKeys, InputStream in, OutputStream out) {
+            ClusterKey shared,
+            Transcript greetings,
+            Supplier<EphemeralKey> ephemeralKeys,
+            InputStream in,
+            OutputStream out) {
         this.shared = shared;
         this.transcript = greetings;
         this.ephemeralKeys = ephemeralKeys;

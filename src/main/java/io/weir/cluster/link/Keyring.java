@@ -115,7 +115,9 @@ public final class Keyring {
             byte[] bytes = line.length() == 64
                     ? HexFormat.of().parseHex(line)
                     : Base64.getDecoder().decode(line.replace('-', '+').replace('_', '/'));
-            return Optional.of(bytes).filter(key -> key.length == ClusterKey.BYTES).map(ClusterKey::new);
+            return Optional.of(bytes)
+                    .filter(key -> key.length == ClusterKey.BYTES)
+                    .map(ClusterKey::new);
         } catch (IllegalArgumentException noKey) {
             return Optional.empty();
         }

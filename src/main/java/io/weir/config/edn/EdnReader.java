@@ -290,7 +290,9 @@ public final class EdnReader {
 
     private String explanation(Throwable refused) {
         if (text.token().startsWith("\"")) {
-            return refused instanceof EdnSyntaxException syntax && !text.isAtEnd() ? sentence(syntax) : SyntaxHints.QUOTE;
+            return refused instanceof EdnSyntaxException syntax && !text.isAtEnd()
+                    ? sentence(syntax)
+                    : SyntaxHints.QUOTE;
         }
         if (secret.isPresent()) {
             return (secret.get().startsWith("a") ? "an " : "a ") + secret.get() + " is written in straight quotes";

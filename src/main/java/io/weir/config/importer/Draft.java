@@ -112,7 +112,8 @@ final class Draft {
     }
 
     /** A proxy listens on every combination of its addresses, ports and protocols, so it must not get listeners that lack one. */
-    private static Collection<List<ImportedListener>> listenerGroups(List<ImportedListener> listeners, Routing routing) {
+    private static Collection<List<ImportedListener>> listenerGroups(
+            List<ImportedListener> listeners, Routing routing) {
         boolean mapsPorts = routing.pools().stream()
                 .flatMap(pool -> pool.servers.stream())
                 .anyMatch(server -> server.portOffset != 0);
@@ -129,7 +130,9 @@ final class Draft {
                                 : some.getFirst().address(),
                         setOf(some, ImportedListener::protocol),
                         mapsPorts ? some.getFirst().ports() : ""));
-        return merged(byAddress, some -> List.of(setOf(some, ImportedListener::ports), setOf(some, ImportedListener::protocol)));
+        return merged(
+                byAddress,
+                some -> List.of(setOf(some, ImportedListener::ports), setOf(some, ImportedListener::protocol)));
     }
 
     private static Set<Object> setOf(List<ImportedListener> listeners, Function<ImportedListener, Object> part) {

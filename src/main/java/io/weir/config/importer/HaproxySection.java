@@ -220,8 +220,8 @@ final class HaproxySection {
                 for (IpAddress one : isDual && address.equals(ImportedListener.ANY_V6)
                         ? List.of(ImportedListener.ANY_V4, address)
                         : List.of(address)) {
-                    listeners.add(
-                            new ImportedListener(line, one, line.ports(place.substring(colon + 1)), Protocol.TCP, device));
+                    listeners.add(new ImportedListener(
+                            line, one, line.ports(place.substring(colon + 1)), Protocol.TCP, device));
                 }
             }
         }

@@ -52,8 +52,10 @@ final class ProxyText {
         this.routing = service.routing();
         this.pools = routing.pools();
         this.remarks = remarks;
-        this.ports =
-                service.listeners().stream().map(ImportedListener::ports).distinct().toList();
+        this.ports = service.listeners().stream()
+                .map(ImportedListener::ports)
+                .distinct()
+                .toList();
         List<Map<String, String>> checks = pools.stream()
                 .flatMap(pool -> pool.servers.stream())
                 .map(server -> server.check)
@@ -139,7 +141,8 @@ final class ProxyText {
     }
 
     private void remarkServersOnThisHost() {
-        Set<IpAddress> own = service.listeners().stream().map(ImportedListener::address).collect(Collectors.toSet());
+        Set<IpAddress> own =
+                service.listeners().stream().map(ImportedListener::address).collect(Collectors.toSet());
         pools.stream()
                 .flatMap(pool -> pool.servers.stream())
                 .filter(server -> !server.isNamed())
@@ -155,8 +158,10 @@ final class ProxyText {
     private String listen() {
         Map<String, String> keys = new LinkedHashMap<>();
         ImportedListener first = service.listeners().getFirst();
-        List<IpAddress> addresses =
-                service.listeners().stream().map(ImportedListener::address).distinct().toList();
+        List<IpAddress> addresses = service.listeners().stream()
+                .map(ImportedListener::address)
+                .distinct()
+                .toList();
         String device = first.address().isLoopback() ? "lo" : first.device();
         if (!device.isEmpty()) {
             keys.put("interfaces", Forms.strings(List.of(device)));

@@ -144,7 +144,8 @@ final class CheckOptionKeys {
                             "another form",
                             payload -> Optional.of(payload).filter(_ -> payload.form() == form))
                     .ifPresent(found::add));
-            long written = forms.stream().map(EnumKeywords::of).filter(keys::has).count();
+            long written =
+                    forms.stream().map(EnumKeywords::of).filter(keys::has).count();
             return written == 1 ? found.stream().findFirst() : keys.refuse(allowed);
         });
         return Kind.orMap(text(Form.TEXT, allowed), map, payload -> payload.form() != Form.TEXT);

@@ -33,7 +33,8 @@ public final class Contradictions {
     }
 
     /** @param proxies the proxies without errors, by their index in the file */
-    public static void find(SortedMap<Integer, Proxy> proxies, Settings settings, Lines lines, ConfigFindings findings) {
+    public static void find(
+            SortedMap<Integer, Proxy> proxies, Settings settings, Lines lines, ConfigFindings findings) {
         Contradictions contradictions = new Contradictions(List.copyOf(proxies.keySet()), lines, findings);
         Rules.check(List.copyOf(proxies.values()), settings, proxy -> Optional.empty(), contradictions::tell);
         PoolRules rules = new PoolRules(settings);

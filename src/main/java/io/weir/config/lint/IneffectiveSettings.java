@@ -316,7 +316,9 @@ public final class IneffectiveSettings {
         }
         for (String key : List.of("path", "expected-codes")) {
             if (!(lines.at(Paths.key(check, key)) instanceof Edn.Nil)) {
-                tell(Paths.key(check, key), "a check of :type :" + EnumKeywords.of(type) + " has none: write :type :http");
+                tell(
+                        Paths.key(check, key),
+                        "a check of :type :" + EnumKeywords.of(type) + " has none: write :type :http");
             }
         }
     }

@@ -62,7 +62,8 @@ public final class ModeChoice {
     }
 
     private static boolean carriesEthernet(NetworkLink link) {
-        return link.hardwareType() == NetworkInterfaces.ARPHRD_ETHER || link.hardwareType() == NetworkInterfaces.ARPHRD_LOOPBACK;
+        return link.hardwareType() == NetworkInterfaces.ARPHRD_ETHER
+                || link.hardwareType() == NetworkInterfaces.ARPHRD_LOOPBACK;
     }
 
     /** The program for this mode: only a card's driver passes packets exactly as they arrive on the wire. */

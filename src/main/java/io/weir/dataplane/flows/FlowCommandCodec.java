@@ -41,7 +41,8 @@ public final class FlowCommandCodec {
         FlowCommandAbi.FlowOrder.VIP_PORT.set(order, vip.port());
         FlowCommandAbi.FlowOrder.TARGET_PORT.set(order, target.port());
         FlowCommandAbi.FlowOrder.PROTOCOL.set(order, protocol);
-        FlowCommandAbi.FlowOrder.FAMILY.set(order, Addresses.number(client.address().family()));
+        FlowCommandAbi.FlowOrder.FAMILY.set(
+                order, Addresses.number(client.address().family()));
     }
 
     /** An order is zero at first, so an IPv4 address needs one word of the four. */
@@ -69,7 +70,8 @@ public final class FlowCommandCodec {
         }
         if (flow.directReturn().isPresent()) {
             FlowCommandAbi.FlowOrder.MODE.set(order, FlowAbi.MODE_DSR);
-            FlowCommandAbi.FlowOrder.TUNNEL.set(order, Tunnel.of(flow.directReturn().get(), target.address()));
+            FlowCommandAbi.FlowOrder.TUNNEL.set(
+                    order, Tunnel.of(flow.directReturn().get(), target.address()));
             FlowCommandAbi.FlowOrder.SOURCE.set(order, FlowAbi.SOURCE_VIP); // see dsr_begin()
         }
         if (flow.source().isPresent()) {

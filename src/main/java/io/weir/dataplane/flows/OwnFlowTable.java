@@ -43,7 +43,11 @@ public final class OwnFlowTable implements OwnFlows {
 
     /** @param maps the maps by name; the caller closes them */
     public OwnFlowTable(
-            Function<String, BpfMap> maps, Jiffies jiffies, ProxyNames proxies, Counters counters, FlowCommands orders) {
+            Function<String, BpfMap> maps,
+            Jiffies jiffies,
+            ProxyNames proxies,
+            Counters counters,
+            FlowCommands orders) {
         this.orders = orders;
         this.maps = maps;
         this.codec = new FlowCommandCodec(jiffies, proxies);
@@ -84,7 +88,9 @@ public final class OwnFlowTable implements OwnFlows {
     @Override
     public void probeIdle() {
         KernelErrors.translate(() -> {
-            orders.runAll(List.of(FlowCommandAbi.ORDER_PROBE_ALL), (work, order) -> FlowCommandAbi.FlowOrder.WORK.set(order, work));
+            orders.runAll(
+                    List.of(FlowCommandAbi.ORDER_PROBE_ALL),
+                    (work, order) -> FlowCommandAbi.FlowOrder.WORK.set(order, work));
             return true;
         });
     }

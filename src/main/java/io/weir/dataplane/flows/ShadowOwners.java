@@ -116,7 +116,8 @@ final class ShadowOwners {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment entry = read(map, number, arena);
             byte[] name = new byte[FlowCommandAbi.ShadowOwner.NAME.size()];
-            MemorySegment.copy(entry, ValueLayout.JAVA_BYTE, FlowCommandAbi.ShadowOwner.NAME.offset(), name, 0, name.length);
+            MemorySegment.copy(
+                    entry, ValueLayout.JAVA_BYTE, FlowCommandAbi.ShadowOwner.NAME.offset(), name, 0, name.length);
             String text = new String(name, StandardCharsets.US_ASCII).replace("\0", "");
             return text.isEmpty() ? Optional.empty() : Optional.of(new NodeId(text));
         } catch (IllegalArgumentException unnamed) {
@@ -135,7 +136,8 @@ final class ShadowOwners {
             MemorySegment entry = FlowCommandAbi.ShadowOwner.LAYOUT.allocate(arena);
             FlowCommandAbi.ShadowOwner.TABLE.set(entry, table);
             byte[] name = owner.name().getBytes(StandardCharsets.US_ASCII);
-            MemorySegment.copy(name, 0, entry, ValueLayout.JAVA_BYTE, FlowCommandAbi.ShadowOwner.NAME.offset(), name.length);
+            MemorySegment.copy(
+                    name, 0, entry, ValueLayout.JAVA_BYTE, FlowCommandAbi.ShadowOwner.NAME.offset(), name.length);
             map.update(key(number, arena), entry);
         }
     }

@@ -36,7 +36,9 @@ public final class RoutesToTargets implements AutoCloseable {
     /** Empty if there is no route, or if the target is on this host. */
     public Optional<Route> to(Endpoint target) {
         IpAddress address = target.address();
-        int zone = target.zone().map(name -> NetworkInterfaces.index(name).orElse(0)).orElse(0);
+        int zone = target.zone()
+                .map(name -> NetworkInterfaces.index(name).orElse(0))
+                .orElse(0);
         return table.sourceTo(address.bytes(), zone)
                 .map(source -> new Route(
                         IpAddress.ofBytes(source),

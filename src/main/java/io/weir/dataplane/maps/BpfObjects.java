@@ -178,7 +178,8 @@ public final class BpfObjects implements AutoCloseable {
             try {
                 program(name);
             } catch (KernelException refused) {
-                refusals.put(name, KernelRequirements.ofThisHost().unmet(refused).orElseThrow(() -> refused));
+                refusals.put(
+                        name, KernelRequirements.ofThisHost().unmet(refused).orElseThrow(() -> refused));
                 LOG.debug("{}", refused.getMessage());
             }
         }

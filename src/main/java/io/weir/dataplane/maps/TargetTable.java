@@ -114,7 +114,9 @@ public final class TargetTable {
         int zone = TargetAbi.Target.INTERFACE.getInt(value);
         return Optional.of(new Endpoint(
                 address,
-                zone == 0 ? Optional.empty() : Optional.of(NetworkInterfaces.name(zone).orElse("if" + zone)),
+                zone == 0
+                        ? Optional.empty()
+                        : Optional.of(NetworkInterfaces.name(zone).orElse("if" + zone)),
                 TargetAbi.Target.PORT.getInt(value)));
     }
 

@@ -187,7 +187,10 @@ final class Migration {
         FlowCommands.Batch<EarlierFlow> batch =
                 orders.batch((flow, order) -> flow.write(order, flow.state(), clock.getAsLong()), (flow, result) -> {
                     moved += result == FlowCommandAbi.ORDER_DONE ? 1 : 0;
-                    lost += result == FlowCommandAbi.ORDER_REFUSED && !flow.state().isHalfOpen() ? 1 : 0;
+                    lost += result == FlowCommandAbi.ORDER_REFUSED
+                                    && !flow.state().isHalfOpen()
+                            ? 1
+                            : 0;
                 });
         flows.each(flow -> {
             if (wanted.test(flow)) {

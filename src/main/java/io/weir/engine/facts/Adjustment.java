@@ -36,7 +36,8 @@ public record Adjustment(
         boolean keepsDatagrams,
         UnhealthyOrigin doubt) {
 
-    public static final Adjustment NONE = new Adjustment(List.of(), OptionalDouble.empty(), 100, false, UnhealthyOrigin.NONE);
+    public static final Adjustment NONE =
+            new Adjustment(List.of(), OptionalDouble.empty(), 100, false, UnhealthyOrigin.NONE);
 
     private static final Exclusion UNCHECKED = Exclusion.unhealthy("not checked yet");
 
@@ -57,8 +58,8 @@ public record Adjustment(
     public boolean hasFailed() {
         return exclusions.stream()
                 .map(Exclusion::cause)
-                .anyMatch(cause ->
-                        cause == Cause.ADMINISTRATIVELY_DOWN || cause == Cause.UNHEALTHY && doubt == UnhealthyOrigin.NONE);
+                .anyMatch(cause -> cause == Cause.ADMINISTRATIVELY_DOWN
+                        || cause == Cause.UNHEALTHY && doubt == UnhealthyOrigin.NONE);
     }
 
     public Candidate applied(Candidate candidate) {
@@ -86,7 +87,8 @@ public record Adjustment(
         for (ProxyTarget target : adjusted) {
             CircuitBreaker breaker = breakers.get(target.proxy());
             if (breaker != null) {
-                UnhealthyOrigin doubt = conditions.forced().containsKey(target) ? UnhealthyOrigin.NONE : checks.doubt(target);
+                UnhealthyOrigin doubt =
+                        conditions.forced().containsKey(target) ? UnhealthyOrigin.NONE : checks.doubt(target);
                 Candidate candidate = candidate(target, conditions, checks, breaker, desired, now);
                 Adjustment adjustment = of(
                         doubt == UnhealthyOrigin.UNCHECKED ? candidate.excluded(UNCHECKED) : candidate,

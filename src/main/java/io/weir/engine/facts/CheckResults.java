@@ -71,7 +71,9 @@ public record CheckResults(
         if (report != null && report.awaitsCheck) {
             return is(target, Status.HEALTHY) ? UnhealthyOrigin.REPORTED : UnhealthyOrigin.NONE;
         }
-        return is(target, Status.UNKNOWN) && (report == null || !report.fact.byHand()) ? UnhealthyOrigin.UNCHECKED : UnhealthyOrigin.NONE;
+        return is(target, Status.UNKNOWN) && (report == null || !report.fact.byHand())
+                ? UnhealthyOrigin.UNCHECKED
+                : UnhealthyOrigin.NONE;
     }
 
     /** This node's own result; UNKNOWN without one. */

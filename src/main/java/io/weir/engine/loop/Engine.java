@@ -47,9 +47,14 @@ public final class Engine implements AutoCloseable {
     /**
      * @param clock milliseconds that never go back
      */
-    public Engine(Dataplane dataplane, ActiveFlows activeFlows, TargetCounters tallies, LongSupplier clock, Outbox outbox) {
+    public Engine(
+            Dataplane dataplane, ActiveFlows activeFlows, TargetCounters tallies, LongSupplier clock, Outbox outbox) {
         this.reconciliation = new Reconciliation(
-                dataplane, activeFlows, tallies, new SnapshotPublisher(published, notices, routes), new PeerUpdates(outbox));
+                dataplane,
+                activeFlows,
+                tallies,
+                new SnapshotPublisher(published, notices, routes),
+                new PeerUpdates(outbox));
         this.clock = clock;
     }
 

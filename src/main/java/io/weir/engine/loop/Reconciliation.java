@@ -63,7 +63,12 @@ final class Reconciliation {
     private long refusals;
     private Optional<String> lastError = Optional.empty();
 
-    Reconciliation(Dataplane dataplane, ActiveFlows activeFlows, TargetCounters tallies, SnapshotPublisher outlet, PeerUpdates mail) {
+    Reconciliation(
+            Dataplane dataplane,
+            ActiveFlows activeFlows,
+            TargetCounters tallies,
+            SnapshotPublisher outlet,
+            PeerUpdates mail) {
         this.installer = new Installer(dataplane);
         this.activeFlows = activeFlows;
         this.counts = new PeriodicCounts(tallies, activeFlows);
@@ -331,8 +336,8 @@ final class Reconciliation {
     private void derive(State wanted, Installed installed, long now) {
         State next = wanted.at(now);
         if (next.isComplete()) {
-            ImagePlan before = derivation.orElseGet(
-                    () -> ImagePlan.recovered(installed.image(), activeFlows.highestProxy(), now));
+            ImagePlan before =
+                    derivation.orElseGet(() -> ImagePlan.recovered(installed.image(), activeFlows.highestProxy(), now));
             ImagePlan planned = ImagePlanner.derive(next, before, installed, now);
             State settled = Failovers.settled(next, planned.statuses(), now);
             if (settled != next) {

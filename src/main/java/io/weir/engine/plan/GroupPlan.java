@@ -197,7 +197,8 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
         }
         List<Integer> sizes = members.isEmpty() ? List.of() : TableSize.choices(Arrays.copyOf(configured, different));
         if (order == TableOrder.IN_TURNS && !members.isEmpty()) {
-            sizes = RoundRobinTable.sizes(members.stream().mapToInt(Member::weight).toArray(), sizes);
+            sizes = RoundRobinTable.sizes(
+                    members.stream().mapToInt(Member::weight).toArray(), sizes);
         }
         return new TableDemand(List.copyOf(members), sizes, order);
     }

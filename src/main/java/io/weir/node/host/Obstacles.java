@@ -65,7 +65,8 @@ public final class Obstacles {
             IpAddress address = IpAddress.ofBytes(own.address());
             Cidr network = new Cidr(address, own.prefixLength());
             Set<String> lower = below.getOrDefault(own.interfaceIndex(), Set.of());
-            NetworkInterfaces.name(own.interfaceIndex()).ifPresent(name -> held.add(new Held(name, address, network, lower)));
+            NetworkInterfaces.name(own.interfaceIndex())
+                    .ifPresent(name -> held.add(new Held(name, address, network, lower)));
         }
         return new Obstacles(Firewall.ofThisHost(), held, Obstacles::sysctl);
     }

@@ -23,7 +23,8 @@ public final class UnansweredAddresses {
         addresses.stream()
                 .filter(address -> !host.has(address))
                 .forEach(address -> host.linkOf(address)
-                        .ifPresent(name -> NetworkInterfaces.index(name).ifPresent(index -> links.put(address, index))));
+                        .ifPresent(
+                                name -> NetworkInterfaces.index(name).ifPresent(index -> links.put(address, index))));
         Set<IpAddress> unanswered = new TreeSet<>();
         if (links.isEmpty()) {
             return unanswered;

@@ -86,7 +86,8 @@ public record StoredRevisions(
         return of(own, file, directory(pinPath), record(pinPath), StoredClientLists.of(pinPath));
     }
 
-    static StoredRevisions of(Desired own, Optional<Path> file, Path directory, RunRecord record, StoredClientLists kept) {
+    static StoredRevisions of(
+            Desired own, Optional<Path> file, Path directory, RunRecord record, StoredClientLists kept) {
         Optional<Path> lists =
                 file.map(path -> path.toAbsolutePath().normalize().getParent());
         try {

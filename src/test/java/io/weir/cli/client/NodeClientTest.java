@@ -141,7 +141,8 @@ class NodeClientTest {
     void every_kind_of_request_gives_up_on_a_frozen_node() throws IOException {
         CompletableFuture<Void> thawed = new CompletableFuture<Void>().orTimeout(30, TimeUnit.SECONDS);
         NodeClient client = new NodeClient(
-                clientOf(_ -> thawed.join()).address(), new FrozenNodeDetector(Duration.ofMillis(20), Duration.ofMillis(50)));
+                clientOf(_ -> thawed.join()).address(),
+                new FrozenNodeDetector(Duration.ofMillis(20), Duration.ofMillis(50)));
 
         assertThatThrownBy(() -> client.get("status"))
                 .isInstanceOfSatisfying(CommandFailure.class, NodeClientTest::isUnreachable)
@@ -165,7 +166,8 @@ class NodeClientTest {
                     send(exchange, "{\"success\": true}");
                 })
                 .address();
-        NodeClient client = new NodeClient(address, new FrozenNodeDetector(Duration.ofMillis(20), Duration.ofSeconds(30)));
+        NodeClient client =
+                new NodeClient(address, new FrozenNodeDetector(Duration.ofMillis(20), Duration.ofSeconds(30)));
 
         assertThat(client.post("cluster/sync").path("success").asBoolean()).isTrue();
     }

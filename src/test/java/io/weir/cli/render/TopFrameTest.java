@@ -22,7 +22,9 @@ class TopFrameTest {
     private static TopFrame.Sample look(long seconds, String... rows) throws IOException {
         String json = "[" + String.join(",", rows) + "]";
         return new TopFrame.Sample(
-                seconds * 1_000_000_000, CliJson.read(json.getBytes(StandardCharsets.UTF_8)), MissingNode.getInstance());
+                seconds * 1_000_000_000,
+                CliJson.read(json.getBytes(StandardCharsets.UTF_8)),
+                MissingNode.getInstance());
     }
 
     private static String row(String proxy, String target, int opened, int active, int packets, int bytes) {

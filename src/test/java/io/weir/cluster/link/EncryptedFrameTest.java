@@ -19,7 +19,8 @@ class EncryptedFrameTest {
     private static final int LIMIT = 100;
 
     private static SessionCipher seal() {
-        return new SessionCipher(Pair.ONE.keys().getFirst().derive(new byte[0], new byte[32], ClusterKey.ascii("a test")));
+        return new SessionCipher(
+                Pair.ONE.keys().getFirst().derive(new byte[0], new byte[32], ClusterKey.ascii("a test")));
     }
 
     /** The frames as bytes on the wire, in order. */

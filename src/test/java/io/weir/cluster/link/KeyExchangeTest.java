@@ -150,7 +150,9 @@ class KeyExchangeTest {
         byte[] nonce = Hello.of(LinkKind.CONTROL, Pair.ONE, random).nonce();
         nonce[nonce.length - 1] = Hello.NEWEST + 1;
         Hello later = new Hello(
-                LinkKind.CONTROL, nonce, Pair.ONE.keys().stream().map(ClusterKey::id).toList());
+                LinkKind.CONTROL,
+                nonce,
+                Pair.ONE.keys().stream().map(ClusterKey::id).toList());
         ByteArrayOutputStream answer = new ByteArrayOutputStream();
         HandshakeTest.refused(
                 LinkRefusal.TRUNCATED,

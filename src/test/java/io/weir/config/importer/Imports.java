@@ -17,7 +17,8 @@ import java.util.stream.Stream;
 /** Imports texts, and reads the results as a node would. */
 public final class Imports {
 
-    static final Path SAMPLES = Path.of(System.getProperty("weir.root", "."), "src/test/resources/io/weir/config/importer");
+    static final Path SAMPLES =
+            Path.of(System.getProperty("weir.root", "."), "src/test/resources/io/weir/config/importer");
     static final Map<String, String> ENVIRONMENT = Map.of("PORT", "5432", "OPTIONS", "check backup");
 
     private Imports() {}

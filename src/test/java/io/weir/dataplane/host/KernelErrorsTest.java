@@ -30,7 +30,8 @@ class KernelErrorsTest {
     void a_kernel_that_cannot_run_the_data_path_is_named_with_what_to_do(
             String release, String architecture, String log, String unmet) {
         KernelRequirements needs = new KernelRequirements(KernelVersion.parse(release), architecture);
-        KernelException refusal = new KernelException("loading weir_expire", ENOTSUPP, "callbacks are not allowed " + log);
+        KernelException refusal =
+                new KernelException("loading weir_expire", ENOTSUPP, "callbacks are not allowed " + log);
         DataplaneException failure = KernelErrors.translate(needs, refusal);
         assertThat(failure)
                 .hasMessage(unmet == null ? refusal.getMessage() : unmet + "; " + refusal.getMessage())
@@ -49,7 +50,8 @@ class KernelErrorsTest {
     })
     void an_old_kernel_is_blamed_only_for_what_a_newer_one_might_take(int errno, boolean blamed) {
         KernelRequirements old = new KernelRequirements(KernelVersion.parse("5.14.0-503.el9.x86_64"), "amd64");
-        DataplaneException failure = KernelErrors.translate(old, new KernelException("attaching weir_xdp to eth0", errno));
+        DataplaneException failure =
+                KernelErrors.translate(old, new KernelException("attaching weir_xdp to eth0", errno));
         assertThat(failure.errno()).isEqualTo(blamed ? Errno.EOPNOTSUPP : errno);
         assertThat(failure.getMessage().startsWith("this kernel, 5.14, ")).isEqualTo(blamed);
     }

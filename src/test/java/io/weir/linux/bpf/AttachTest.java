@@ -151,7 +151,8 @@ class AttachTest {
     void interfaces_are_those_of_the_namespace() throws Exception {
         inside(() -> {
             assertThat(NetworkInterfaces.all()).containsOnlyKeys("lo", "left");
-            assertThat(NetworkInterfaces.name(NetworkInterfaces.index("left").orElseThrow())).contains("left");
+            assertThat(NetworkInterfaces.name(NetworkInterfaces.index("left").orElseThrow()))
+                    .contains("left");
             assertThat(NetworkInterfaces.index("right")).isEmpty();
             assertThat(NetworkInterfaces.name(4711)).isEmpty();
             assertThat(NetworkInterfaces.driver("left")).contains("veth");

@@ -56,7 +56,8 @@ class RateLimitedVethTest {
     void a_pair_that_was_not_finished_or_was_changed_is_mended() throws Exception {
         namespaces.make("a");
         namespaces.in("a", "ip link add one type veth peer name two");
-        RateLimitedVeth pair = NetworkNamespace.run(namespaces.path("a"), () -> RateLimitedVeth.open("one", "two", 1000, 1 << 20));
+        RateLimitedVeth pair =
+                NetworkNamespace.run(namespaces.path("a"), () -> RateLimitedVeth.open("one", "two", 1000, 1 << 20));
         assertThat(namespaces.in("a", "ip -br link show up")).contains("one@two", "two@one");
         assertThat(namespaces.in("a", "tc qdisc show dev one")).contains("tbf", "rate 492Mbit");
 
