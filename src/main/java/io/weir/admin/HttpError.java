@@ -56,11 +56,6 @@ public final class HttpError extends RuntimeException {
         return code;
     }
 
-    /** The same refusal with more to say. */
-    public HttpError with(String more) {
-        return new HttpError(status, code, getMessage() + more, details, headers);
-    }
-
     public Map<String, String> headers() {
         return headers;
     }

@@ -4,26 +4,37 @@ import io.javalin.http.HttpResponseException;
 import io.weir.api.InterruptedWaitException;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.RefusedException;
+import io.weir.engine.Snapshot;
+import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.model.Endpoint;
+import io.weir.model.Spelling;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Maps each failure to its HTTP answer. */
+/** Maps each exception to its HTTP response. */
 public final class HttpErrors {
 
     private static final Logger LOG = LoggerFactory.getLogger(HttpErrors.class);
 
     private HttpErrors() {}
 
-    public static HttpError of(Exception failed) {
+    public static HttpError of(Exception failed, Supplier<Snapshot> status) {
         return switch (failed) {
             case HttpError refusal -> refusal;
-            case CompletionException wrapped when wrapped.getCause() instanceof RuntimeException cause -> of(cause);
+            case CompletionException wrapped
+            when wrapped.getCause() instanceof RuntimeException cause -> of(cause, status);
             case RefusedException refused ->
-                new HttpError(status(refused.reason()), kebab(refused.reason()), String.valueOf(refused.getMessage()));
+                new HttpError(
+                        status(refused.reason()),
+                        kebab(refused.reason()),
+                        refused.getMessage() + suggestion(refused, status));
             case DataplaneException refused ->
                 unavailable(
                         "dataplane", "the kernel refused, it stays wanted and is tried again: " + refused.getMessage());
@@ -32,6 +43,24 @@ public final class HttpErrors {
                 new HttpError(http.getStatus(), "http-" + http.getStatus(), String.valueOf(http.getMessage()));
             default -> broken(failed);
         };
+    }
+
+    /** For an unknown proxy or target, names the most similar one that exists. */
+    private static String suggestion(RefusedException refused, Supplier<Snapshot> status) {
+        Optional<String> unknown = refused.target().map(Endpoint::toString).or(refused::proxy);
+        if (unknown.isEmpty()) {
+            return "";
+        }
+        Stream<ProxyStatus> proxies = status.get().proxies().stream();
+        List<String> known = refused.target().isEmpty()
+                ? proxies.map(one -> one.proxy().name()).toList()
+                : proxies.filter(one ->
+                                refused.proxy().map(one.proxy().name()::equals).orElse(true))
+                        .flatMap(ProxyStatus::endpoints)
+                        .map(Endpoint::toString)
+                        .distinct()
+                        .toList();
+        return known.isEmpty() ? "" : "; the nearest known one is " + Spelling.nearest(unknown.get(), known);
     }
 
     public static HttpError unavailable(String code, String message) {

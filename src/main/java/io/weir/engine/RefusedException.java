@@ -1,7 +1,9 @@
 package io.weir.engine;
 
+import io.weir.model.Endpoint;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * A command was refused because it contradicts the present state. Nothing has changed. The message is one line for the operator.
@@ -41,21 +43,60 @@ public final class RefusedException extends RuntimeException {
 
     private final Reason reason;
     private final transient Map<String, String> hosts;
+    private final transient Optional<String> proxy;
+    private final transient Optional<Endpoint> target;
 
     public RefusedException(Reason reason, String message) {
-        this(reason, message, Map.of());
+        this(reason, message, Map.of(), Optional.empty(), Optional.empty());
     }
 
-    private RefusedException(Reason reason, String message, Map<String, String> hosts) {
+    private RefusedException(
+            Reason reason,
+            String message,
+            Map<String, String> hosts,
+            Optional<String> proxy,
+            Optional<Endpoint> target) {
         super(message);
         this.reason = reason;
         this.hosts = hosts;
+        this.proxy = proxy;
+        this.target = target;
+    }
+
+    public static RefusedException unknownProxy(String name) {
+        return new RefusedException(
+                Reason.UNKNOWN_PROXY,
+                "there is no proxy '" + name + "'",
+                Map.of(),
+                Optional.of(name),
+                Optional.empty());
+    }
+
+    /** Refuses a target that the given proxy does not have or, without a proxy, that no proxy has. */
+    public static RefusedException unknownTarget(Optional<String> proxy, Endpoint target) {
+        String message =
+                proxy.map(name -> "proxy '" + name + "' has no target ").orElse("no proxy has the target ") + target;
+        return new RefusedException(Reason.UNKNOWN_TARGET, message, Map.of(), proxy, Optional.of(target));
+    }
+
+    /** The proxy that was passed to {@link #unknownProxy} or {@link #unknownTarget}; otherwise empty. */
+    public Optional<String> proxy() {
+        return proxy;
+    }
+
+    /** The target that was passed to {@link #unknownTarget}; otherwise empty. */
+    public Optional<Endpoint> target() {
+        return target;
     }
 
     /** @param hosts host names without an address, each with a message for the operator; at least one */
     public static RefusedException unresolved(Map<String, String> hosts) {
         return new RefusedException(
-                Reason.UNRESOLVED_NAME, String.join("; ", hosts.values()), new LinkedHashMap<>(hosts));
+                Reason.UNRESOLVED_NAME,
+                String.join("; ", hosts.values()),
+                new LinkedHashMap<>(hosts),
+                Optional.empty(),
+                Optional.empty());
     }
 
     /** The host names that have no address, if that is the reason, each with a message for the operator. */

@@ -84,7 +84,6 @@ final class CheckRoutes {
                         .map(known ->
                                 Probe.of(known.target(), target, status.proxy().healthDefaults(settings))))
                 .findFirst()
-                .orElseThrow(() -> new RefusedException(
-                        RefusedException.Reason.UNKNOWN_TARGET, "proxy '" + proxy + "' has no target " + target));
+                .orElseThrow(() -> RefusedException.unknownTarget(Optional.of(proxy), target));
     }
 }

@@ -3,6 +3,7 @@ package io.weir.admin.routes;
 
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
+import io.weir.engine.RefusedException;
 import io.weir.model.Desired;
 import io.weir.model.Destination;
 import io.weir.model.Group;
@@ -49,7 +50,7 @@ record OneTargetRoutes(ManagedNode node) {
             Proxy proxy = before.proxies().stream()
                     .filter(one -> one.name().equals(name))
                     .findFirst()
-                    .orElseThrow(() -> ProxyRoutes.unknown(name));
+                    .orElseThrow(() -> RefusedException.unknownProxy(name));
             List<Target> next = targets.apply(request, proxy);
             if (next.isEmpty() || next.size() > Group.MAX_TARGETS) {
                 throw HttpError.invalid(

@@ -6,6 +6,7 @@ import io.weir.admin.views.Views;
 import io.weir.admin.views.Views.ProxyView;
 import io.weir.config.setup.BackendDraft;
 import io.weir.config.setup.TunnelPath;
+import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot;
 import io.weir.model.Group;
 import io.weir.model.Heap;
@@ -88,11 +89,7 @@ final class ProxyRoutes {
     }
 
     private ProxyView find(String name) {
-        return views.of(node.operations().proxies().find(name).orElseThrow(() -> unknown(name)));
-    }
-
-    static HttpError unknown(String name) {
-        return new HttpError(404, "unknown-proxy", "there is no proxy '" + name + "'");
+        return views.of(node.operations().proxies().find(name).orElseThrow(() -> RefusedException.unknownProxy(name)));
     }
 
     private RouteResponse add(Request request) {
@@ -172,6 +169,6 @@ final class ProxyRoutes {
 
     /** Called first, so that a missing proxy is reported before errors in the body. */
     static Snapshot.ProxyStatus require(ManagedNode node, String name) {
-        return node.operations().proxies().find(name).orElseThrow(() -> unknown(name));
+        return node.operations().proxies().find(name).orElseThrow(() -> RefusedException.unknownProxy(name));
     }
 }

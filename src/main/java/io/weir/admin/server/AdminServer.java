@@ -20,11 +20,13 @@ import io.weir.admin.routes.RouteResponse;
 import io.weir.admin.routes.RouteTable;
 import io.weir.admin.routes.Shape;
 import io.weir.admin.views.ApiJson;
+import io.weir.engine.Snapshot;
 import io.weir.model.AdminApi;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.slf4j.Logger;
@@ -49,12 +51,7 @@ public final class AdminServer implements AutoCloseable {
         RequestFilter gate = new RequestFilter(table, dashboard, callers, node.refused());
         this.server = Javalin.create(config -> {
             listener.configure(config);
-            addRoutes(
-                    config,
-                    table,
-                    gate,
-                    new KnownNames(node.operations()::status),
-                    new RequestMemoryLimits(node.operations()::status));
+            addRoutes(config, table, gate, node.operations()::status);
             dashboard.addRoutes(config);
         });
     }
@@ -128,16 +125,12 @@ public final class AdminServer implements AutoCloseable {
     }
 
     private static void addRoutes(
-            JavalinConfig config,
-            RouteTable table,
-            RequestFilter gate,
-            KnownNames names,
-            RequestMemoryLimits admission) {
+            JavalinConfig config, RouteTable table, RequestFilter gate, Supplier<Snapshot> status) {
+        RequestMemoryLimits admission = new RequestMemoryLimits(status);
         config.routes.before(gate::pass);
+        config.routes.exception(Exception.class, (failed, context) -> refuse(context, HttpErrors.of(failed, status)));
         config.routes.exception(
-                Exception.class, (failed, context) -> refuse(context, names.hint(HttpErrors.of(failed))));
-        config.routes.exception(
-                HttpResponseException.class, (failed, context) -> refuse(context, HttpErrors.of(failed)));
+                HttpResponseException.class, (failed, context) -> refuse(context, HttpErrors.of(failed, status)));
         for (Route route : table.routes()) {
             config.routes.addHttpHandler(
                     HandlerType.findOrCreate(route.method().name()),

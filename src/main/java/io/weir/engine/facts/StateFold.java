@@ -150,7 +150,7 @@ public final class StateFold {
                 return i;
             }
         }
-        throw new RefusedException(Reason.UNKNOWN_PROXY, "there is no proxy '" + name + "'");
+        throw RefusedException.unknownProxy(name);
     }
 
     private static List<SourceRoute> plus(Proxy proxy, SourceRoute route) {

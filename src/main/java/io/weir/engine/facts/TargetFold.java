@@ -235,11 +235,8 @@ final class TargetFold {
                     && desired.proxies().stream()
                             .noneMatch(known -> known.name().equals(proxy.get()));
             throw unknownProxy
-                    ? new RefusedException(Reason.UNKNOWN_PROXY, "there is no proxy '" + proxy.get() + "'")
-                    : new RefusedException(
-                            Reason.UNKNOWN_TARGET,
-                            proxy.map(name -> "proxy '" + name + "' has").orElse("no proxy has") + " "
-                                    + (proxy.isPresent() ? "no target " : "the target ") + endpoint);
+                    ? RefusedException.unknownProxy(proxy.get())
+                    : RefusedException.unknownTarget(proxy, endpoint);
         }
         return targets;
     }

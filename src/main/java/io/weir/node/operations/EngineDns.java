@@ -32,7 +32,7 @@ final class EngineDns implements Dns {
     public List<NameStatus> of(String proxy) {
         Set<String> hosts = engine.snapshot()
                 .proxy(proxy)
-                .orElseThrow(() -> new RefusedException(Reason.UNKNOWN_PROXY, "there is no proxy '" + proxy + "'"))
+                .orElseThrow(() -> RefusedException.unknownProxy(proxy))
                 .proxy()
                 .names()
                 .map(name -> name.host())

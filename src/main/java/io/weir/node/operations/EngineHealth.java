@@ -49,8 +49,7 @@ final class EngineHealth implements Health {
     @Override
     public List<TargetHealth> of(String proxy) {
         Snapshot snapshot = engine.snapshot();
-        ProxyStatus found = snapshot.proxy(proxy)
-                .orElseThrow(() -> new RefusedException(Reason.UNKNOWN_PROXY, "there is no proxy '" + proxy + "'"));
+        ProxyStatus found = snapshot.proxy(proxy).orElseThrow(() -> RefusedException.unknownProxy(proxy));
         return reports(snapshot, Stream.of(found));
     }
 

@@ -12,7 +12,6 @@ import io.weir.api.Routes;
 import io.weir.api.SniRoutes;
 import io.weir.engine.Notice.WeightsNotice;
 import io.weir.engine.RefusedException;
-import io.weir.engine.RefusedException.Reason;
 import io.weir.engine.RouteChange;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.HookStatus;
@@ -292,9 +291,7 @@ public final class EngineOperations implements Operations {
     }
 
     private ProxyStatus require(String proxy) {
-        return engine.snapshot()
-                .proxy(proxy)
-                .orElseThrow(() -> new RefusedException(Reason.UNKNOWN_PROXY, "there is no proxy '" + proxy + "'"));
+        return engine.snapshot().proxy(proxy).orElseThrow(() -> RefusedException.unknownProxy(proxy));
     }
 
     private final class EngineSniRoutes implements SniRoutes {

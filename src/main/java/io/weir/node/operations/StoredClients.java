@@ -59,10 +59,7 @@ public record StoredClients(PersistenceTable table, Supplier<Snapshot> snapshot)
     /** The names of the wanted groups, by their numbers. */
     private Map<Integer, String> groups(Filter filter) {
         List<Snapshot.ProxyStatus> proxies = filter.proxy()
-                .map(name -> List.of(snapshot.get()
-                        .proxy(name)
-                        .orElseThrow(
-                                () -> new RefusedException(Reason.UNKNOWN_PROXY, "there is no proxy '" + name + "'"))))
+                .map(name -> List.of(snapshot.get().proxy(name).orElseThrow(() -> RefusedException.unknownProxy(name))))
                 .orElse(snapshot.get().proxies());
         Map<Integer, String> groups = new HashMap<>();
         proxies.stream()
