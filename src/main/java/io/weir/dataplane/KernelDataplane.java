@@ -329,7 +329,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     public Map<Integer, Tally> tallies(Set<Integer> targets) {
         return KernelErrors.translate(() -> {
             Map<Integer, Tally> tallies = new HashMap<>();
-            counters.targets(targets).forEach((target, counts) -> tallies.put(target, counts.tally()));
+            counters.targetCounts(targets).forEach((target, counts) -> tallies.put(target, counts.tally()));
             return tallies;
         });
     }

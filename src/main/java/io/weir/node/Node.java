@@ -21,7 +21,6 @@ import io.weir.api.SniRoutes;
 import io.weir.api.Stats;
 import io.weir.cluster.SharedFacts;
 import io.weir.config.RunConditions;
-import io.weir.dataplane.KernelCounts;
 import io.weir.dataplane.KernelDataplane;
 import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.flows.KernelFailures;
@@ -178,7 +177,7 @@ public final class Node implements Operations {
                 FlowStatistics::close);
         resources.add(new EndpointProbes(statistics.stream()), EndpointProbes::close);
         this.connections = new TrackedConnections(dataplane, names);
-        this.counts = new KernelCounts(dataplane.counters());
+        this.counts = dataplane.counters();
         this.diagnosis = new Diagnosis(
                 engine::snapshot,
                 resources.add(dataplane.inspection(names), KernelInspection::close),

@@ -246,7 +246,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
                 assertThat(dataplane.read().services()).hasSize(2);
                 assertThat(dataplane.counters().expiry().flows()).isEqualTo(1);
                 assertThat(dataplane.counters().active(1)).isEqualTo(1);
-                assertThat(dataplane.counters().verdicts()).isEmpty();
+                assertThat(dataplane.counters().packetsByReason()).isEmpty();
                 assertThat(other).doesNotExist();
             }
             return null;

@@ -194,7 +194,7 @@ class ChangeStormTest {
             StringBuilder text = new StringBuilder("from port %d to port %d; servers allowed since: %s"
                     .formatted(clientPort, FIRST_PORT + port, Integer.toBinaryString(ledger.allowedSince(port, then))));
             try (PinnedDataplane dataplane = PinnedDataplane.open(pins).orElseThrow()) {
-                text.append("\nverdicts ").append(dataplane.counters().verdicts());
+                text.append("\nverdicts ").append(dataplane.counters().packetsByReason());
                 text.append("\ntables ").append(dataplane.counters().tables());
                 dataplane.flows(_ -> true, Integer.MAX_VALUE).stream()
                         .filter(flow -> flow.client().port() == clientPort)

@@ -15,7 +15,6 @@ import static io.weir.packet.Transport.TCP;
 import static io.weir.packet.Transport.UDP;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.KernelCounts;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ServiceAbi;
 import io.weir.dataplane.flows.FlowTable;
@@ -160,7 +159,7 @@ class OpenConnectionsTest extends SurroundedTest {
     }
 
     private static DataPathCounts counts(Story story) {
-        return new KernelCounts(new Counters(story.path().objects()::map));
+        return new Counters(story.path().objects()::map);
     }
 
     private static void awaitSilent(Story story, int protocol, int timeoutSeconds) {

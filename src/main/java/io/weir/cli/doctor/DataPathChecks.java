@@ -61,7 +61,7 @@ public final class DataPathChecks {
             obstacles.apply(modes.keySet()).forEach(line -> findings.add(problem(line)));
             findings.addAll(counts(
                     Objects.requireNonNull(pinned.counters().tables().get("flows")),
-                    pinned.counters().verdicts()));
+                    pinned.counters().packetsByReason()));
             if (PinLock.holder(pinPath).isEmpty()) {
                 findings.add(warning("no weir runs, so backends are not checked: systemctl start weir"));
             }

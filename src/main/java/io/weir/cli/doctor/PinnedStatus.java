@@ -48,7 +48,7 @@ public final class PinnedStatus {
                         .map(hook -> new InterfaceView(
                                 hook.getKey(), hook.getValue().mode().name().toLowerCase(Locale.ROOT)))
                         .toList();
-        List<VerdictView> verdicts = counters.verdicts().entrySet().stream()
+        List<VerdictView> verdicts = counters.packetsByReason().entrySet().stream()
                 .map(of -> new VerdictView(
                         of.getKey().verdict().text(), of.getKey().text(), of.getValue()))
                 .toList();

@@ -15,17 +15,13 @@ import io.weir.engine.Tally;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.Cpus;
 import io.weir.stats.DataPathCounts;
-import io.weir.stats.DataPathCounts.Connections;
-import io.weir.stats.DataPathCounts.Place;
-import io.weir.stats.DataPathCounts.Table;
-import io.weir.stats.DataPathCounts.Traffic;
-import io.weir.stats.DataPathCounts.Volume;
 import io.weir.stats.Failure;
 import io.weir.stats.HelloOutcome;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
@@ -35,19 +31,19 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /** The data path's counters, summed over all CPUs. */
-public final class Counters {
+public final class Counters implements DataPathCounts {
 
     private final Function<String, BpfMap> maps;
 
-    /** @param maps the maps by name; the caller closes them */
+    /** @param maps looks up a map by name; the caller closes the maps */
     public Counters(Function<String, BpfMap> maps) {
         this.maps = maps;
     }
 
     /**
-     * Traffic of a target since it got its index.
+     * The counters of a target since its index was assigned.
      *
-     * @param open the target's open connections
+     * @param open the number of open connections
      */
     public record TargetCounts(
             long packetsToTarget,
@@ -62,16 +58,21 @@ public final class Counters {
             long handshakeTimeouts,
             long earlyResets) {
 
+        Traffic traffic() {
+            return new Traffic(
+                    open, new Volume(packetsToTarget, bytesToTarget), new Volume(packetsToClient, bytesToClient));
+        }
+
         public Tally tally() {
             return new Tally(open, syns, handshakes, handshakeResets, handshakeTimeouts, earlyResets);
         }
     }
 
-    /** The work of expiry since its map was created. */
+    /** The statistics of the expiry timer since its map was created. */
     public record Expiry(long flows, long expired, long slices, long rounds, long halfOpen) {}
 
-    /** Packets that were not plainly forwarded, by reason, without zeros. */
-    public Map<Reason, Long> verdicts() {
+    /** Counts the packets that were not simply forwarded. Reasons without packets are absent. */
+    public Map<Reason, Long> packetsByReason() {
         Map<Reason, Long> counts = new EnumMap<>(Reason.class);
         BpfMap map = maps.apply(MapShape.VERDICTS);
         map.forEach((key, value) -> {
@@ -84,13 +85,27 @@ public final class Counters {
         return counts;
     }
 
-    /** The counters of the target with this index. */
-    public TargetCounts target(int index) {
-        return targets(Set.of(index)).values().iterator().next();
+    @Override
+    public List<Verdict> verdicts() {
+        Map<Reason, Long> packets = packetsByReason();
+        return Arrays.stream(Reason.values())
+                .filter(reason -> reason != Reason.NONE)
+                .map(reason -> new Verdict(reason.verdict().text(), reason.text(), packets.getOrDefault(reason, 0L)))
+                .toList();
     }
 
-    /** The counters of these targets, by index. */
-    public Map<Integer, TargetCounts> targets(Set<Integer> indices) {
+    public TargetCounts target(int index) {
+        return targetCounts(Set.of(index)).values().iterator().next();
+    }
+
+    @Override
+    public Map<Integer, Traffic> targets(Set<Integer> indices) {
+        Map<Integer, Traffic> traffic = new HashMap<>();
+        targetCounts(indices).forEach((index, counts) -> traffic.put(index, counts.traffic()));
+        return traffic;
+    }
+
+    public Map<Integer, TargetCounts> targetCounts(Set<Integer> indices) {
         BpfMap map = maps.apply(MapShape.TARGET_COUNTERS);
         BpfMap loads = maps.apply(MapShape.LOADS);
         Map<Integer, TargetCounts> targets = new HashMap<>();
@@ -154,10 +169,10 @@ public final class Counters {
         }
     }
 
-    /** The open connections whose proxy has none of these numbers, by the index of their target. */
+    /** Counts the open connections of all proxies except the given ones, by target index. */
     public Map<Integer, Long> openOfOtherProxies(Set<Integer> proxies) {
         Map<Integer, Long> open = new HashMap<>();
-        connections().forEach((place, counts) -> {
+        unclampedConnections().forEach((place, counts) -> {
             if (!proxies.contains(place.proxy())) {
                 open.merge(place.target(), counts.active(), Long::sum);
             }
@@ -165,8 +180,15 @@ public final class Counters {
         return open;
     }
 
-    /** Connections by proxy and target. Pairs without connections are absent. */
+    @Override
     public Map<Place, Connections> connections() {
+        Map<Place, Connections> connections = unclampedConnections();
+        connections.replaceAll((_, counts) -> new Connections(counts.opened(), Math.max(0, counts.active())));
+        return connections;
+    }
+
+    /** Reads the connections by proxy and target. A count can briefly be negative, because CPUs are read one by one. */
+    private Map<Place, Connections> unclampedConnections() {
         Map<Place, Connections> counts = new HashMap<>();
         BpfMap map = maps.apply(MapShape.CONNECTIONS);
         map.forEach((key, value) -> counts.put(
@@ -177,7 +199,8 @@ public final class Counters {
         return counts;
     }
 
-    /** Open connections and traffic by proxy, of the targets with these indices. See {@code count_traffic()} for where it is counted. */
+    /** {@code count_traffic()} in the BPF code explains why traffic is counted in two maps. */
+    @Override
     public Map<Place, Traffic> trafficByProxy(Set<Integer> indices) {
         Map<Place, Traffic> traffic = new HashMap<>();
         BpfMap pairs = maps.apply(MapShape.CONNECTIONS);
@@ -227,7 +250,7 @@ public final class Counters {
                 FlowAbi.FlowTotals.PACKETS.get(totals, direction), FlowAbi.FlowTotals.BYTES.get(totals, direction));
     }
 
-    /** The source ports that established connections have, by proxy and target. */
+    @Override
     public Map<Place, Long> sourcePorts() {
         Map<Place, Long> counts = new HashMap<>();
         BpfMap map = maps.apply(MapShape.CONNECTIONS);
@@ -237,6 +260,7 @@ public final class Counters {
         return counts;
     }
 
+    @Override
     public int sourcePortsPerAddress() {
         try (SettingsTable settings = new SettingsTable(maps.apply(MapShape.SETTINGS))) {
             return settings.ownSourcePorts();
@@ -244,9 +268,10 @@ public final class Counters {
     }
 
     /**
-     * How full the flow table is, in the numbers of the metric {@code lb_table_entries}: a confirmed flow is two entries there.
-     * Half-open flows were counted when expiry last passed the table, some seconds ago.
+     * Reads the fill level of the flow table in the units of {@code lb_table_entries}, where a confirmed flow counts as
+     * two entries. The number of half-open flows comes from the last expiry scan and is a few seconds old.
      */
+    @Override
     public Map<String, Table> tables() {
         Expiry expiry = expiry();
         long places = (long) FlowAbi.FlowBucket.FLOWS.count()
@@ -258,7 +283,7 @@ public final class Counters {
         }
     }
 
-    /** What TLS hellos led to, by the number of the proxy. Proxies that never had one are absent. */
+    @Override
     public Map<Integer, Map<HelloOutcome, Long>> hellos() {
         Map<Integer, Map<HelloOutcome, Long>> counts = new HashMap<>();
         BpfMap map = maps.apply(MapShape.HELLO_COUNTS);
@@ -286,25 +311,25 @@ public final class Counters {
         }
     }
 
-    /** The connections that did not come about, without zeros. */
-    public List<DataPathCounts.Failures> failures() {
-        List<DataPathCounts.Failures> counts = new ArrayList<>();
+    @Override
+    public List<Failures> failures() {
+        List<Failures> counts = new ArrayList<>();
         BpfMap map = maps.apply(MapShape.FAILURE_COUNTS);
-        map.forEach((key, value) -> counts.add(new DataPathCounts.Failures(
+        map.forEach((key, value) -> counts.add(new Failures(
                 new Place(DiagnosisAbi.FailureKey.PROXY.getInt(key), DiagnosisAbi.FailureKey.TARGET.getInt(key)),
                 Failure.values()[DiagnosisAbi.FailureKey.KIND.getInt(key)],
                 sum(map, value))));
         return counts;
     }
 
-    /** How many failed connections were only counted. */
+    @Override
     public long failuresOmitted() {
         return IntStream.range(0, Failure.values().length)
                 .mapToLong(this::omitted)
                 .sum();
     }
 
-    /** The records for which a budget or its ring buffer had no room, by {@code enum budget_number}. */
+    /** Counts the records that were dropped by a rate limit ({@code enum budget_number}) or its full ring buffer. */
     public long omitted(int budget) {
         BpfMap map = maps.apply(MapShape.OMITTED);
         try (Arena arena = Arena.ofConfined()) {
@@ -314,7 +339,7 @@ public final class Counters {
         }
     }
 
-    /** Events that were lost because the ring buffer was full. */
+    @Override
     public long eventsLost() {
         BpfMap map = maps.apply(MapShape.EVENTS_LOST);
         try (Arena arena = Arena.ofConfined()) {
@@ -322,7 +347,7 @@ public final class Counters {
         }
     }
 
-    /** The programs' clock when expiry last ran, at most a twentieth of a second ago. */
+    /** Returns the BPF clock at the last run of the expiry timer, at most 50 ms ago. */
     public static long jiffies(BpfMap expiry) {
         try (Arena arena = Arena.ofConfined()) {
             return NodeAbi.Expiry.JIFFIES.get(expiry.element(arena));
