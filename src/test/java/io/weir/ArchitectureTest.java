@@ -103,8 +103,8 @@ class ArchitectureTest {
         "config.edn.., model.. config.edn..",
         "cluster.revision.., model.. engine linux.files cluster.revision..",
         "admin.views.., model.. policy engine api probe stats flow admin admin.views..",
-        "cli.client.., model.. cli cli.client..",
-        "cli.render.., model.. node cli cli.client cli.render..",
+        "cli.client.., model.. admin admin.routes cli cli.client..",
+        "cli.render.., model.. policy engine api stats admin.routes admin.views node cli cli.client cli.render..",
         "dataplane.abi.., model.. engine linux.. dataplane.abi..",
     })
     void a_self_contained_package_uses_only_the_listed_packages(String name, String allowed) {

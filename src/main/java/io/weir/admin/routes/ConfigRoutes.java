@@ -11,14 +11,14 @@ import java.util.List;
 import java.util.Optional;
 
 /** The whole configuration. */
-final class ConfigRoutes {
+public final class ConfigRoutes {
 
     private static final String DRY_RUN = "dry-run";
 
     private final ManagedNode node;
 
     /** @param changes the changes, or those that a reload would make */
-    record ReloadView(boolean success, String message, List<ChangeView> changes) {}
+    public record ReloadView(boolean success, String message, List<ChangeView> changes) {}
 
     /**
      * @param path of the value; list elements by name
@@ -26,7 +26,7 @@ final class ConfigRoutes {
      * @param after as in the file; null: removed
      * @param needsRestart whether it takes effect only after a restart
      */
-    record ChangeView(String path, Optional<String> before, Optional<String> after, boolean needsRestart) {
+    public record ChangeView(String path, Optional<String> before, Optional<String> after, boolean needsRestart) {
 
         static ChangeView of(Change change) {
             return new ChangeView(change.path(), change.before(), change.after(), change.needsRestart());

@@ -33,7 +33,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** The connections in the flow table. An answer may walk the whole table, so only one request is handled at a time. */
-final class ConnectionRoutes {
+public final class ConnectionRoutes {
 
     private static final int PAGE = 100;
     private static final int LARGEST_PAGE = 1000;
@@ -56,7 +56,7 @@ final class ConnectionRoutes {
      * @param packetsForward from client to target; null without statistics
      * @param packetsReverse from target to client
      */
-    record ConnectionView(
+    public record ConnectionView(
             Protocol protocol,
             String client,
             String vip,
@@ -75,7 +75,7 @@ final class ConnectionRoutes {
 
     /** @param next value of {@code ?after} for the next page; null: this is the last one. It is written first, so that a caller can ask for that page before it has parsed this one. */
     @JsonPropertyOrder("next")
-    record PageView(List<ConnectionView> connections, Optional<String> next) {}
+    public record PageView(List<ConnectionView> connections, Optional<String> next) {}
 
     /**
      * @param proxy null if it was removed
@@ -84,7 +84,7 @@ final class ConnectionRoutes {
      * @param reason of the data path, where that says more; {@code retried} if the connection was offered to another target
      * @param pending whether the handshake is still waiting, and so not counted yet
      */
-    record FailedView(
+    public record FailedView(
             String time,
             Protocol protocol,
             String client,
@@ -112,11 +112,11 @@ final class ConnectionRoutes {
     }
 
     /** @param omitted failed connections of all proxies that were only counted since the node started, because too many came in one second */
-    record FailuresView(List<FailedView> connections, long omitted) {}
+    public record FailuresView(List<FailedView> connections, long omitted) {}
 
-    record CountView(long count) {}
+    public record CountView(long count) {}
 
-    record EndedView(long ended) {}
+    public record EndedView(long ended) {}
 
     /**
      * Traffic is zero without statistics.

@@ -30,7 +30,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** What the data path would do with a connection, and what it does with packets. */
-record DiagnosisRoutes(ManagedNode node, EventStreams events) {
+public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
 
     private static final Duration POLL = Duration.ofMillis(25);
     /** Only a write shows that the reader has died. */
@@ -41,7 +41,7 @@ record DiagnosisRoutes(ManagedNode node, EventStreams events) {
      * @param head the first bytes of the Ethernet frame, in base64
      * @param length of the whole frame
      */
-    record FrameView(String text, String head, int length, boolean icmp) {
+    public record FrameView(String text, String head, int length, boolean icmp) {
 
         static FrameView of(Frame frame) {
             return new FrameView(frame.text(), frame.base64(), frame.length(), frame.isIcmp());
@@ -53,7 +53,7 @@ record DiagnosisRoutes(ManagedNode node, EventStreams events) {
      * @param verdict this and the reason as in {@code lb_verdicts_total}
      * @param out null if it was dropped
      */
-    record PacketView(
+    public record PacketView(
             String time,
             String hook,
             String interfaceName,

@@ -9,17 +9,17 @@ import java.util.List;
 import java.util.Optional;
 
 /** The clients that stored persistence keeps with their servers. */
-record PersistenceRoutes(ManagedNode node) {
+public record PersistenceRoutes(ManagedNode node) {
     private static final int LISTED = 1000;
     private static final int MOST_LISTED = 100_000;
 
     /** @param expiresSec unless a connection of the client renews it */
-    record StoredClientView(String group, String client, String server, long expiresSec) {}
+    public record StoredClientView(String group, String client, String server, long expiresSec) {}
 
     /** @param count of all that match, also those beyond the limit */
-    record StoredClientsView(int count, List<StoredClientView> clients) {}
+    public record StoredClientsView(int count, List<StoredClientView> clients) {}
 
-    record ClearedView(int cleared) {}
+    public record ClearedView(int cleared) {}
 
     List<Route> routes() {
         return List.of(

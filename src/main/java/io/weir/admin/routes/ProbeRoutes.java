@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Checks on request, and the host names of targets. */
-final class ProbeRoutes {
+public final class ProbeRoutes {
 
     private final ManagedNode node;
 
@@ -24,7 +24,7 @@ final class ProbeRoutes {
      * @param latencyMs null if the check was not made
      * @param message for people
      */
-    record CheckView(boolean made, boolean success, Optional<Double> latencyMs, String message) {}
+    public record CheckView(boolean made, boolean success, Optional<Double> latencyMs, String message) {}
 
     /**
      * @param addresses addresses of the last successful lookup

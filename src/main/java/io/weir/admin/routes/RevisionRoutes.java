@@ -20,22 +20,22 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /** The revisions, and the differences between nodes. */
-record RevisionRoutes(ManagedNode node) {
+public record RevisionRoutes(ManagedNode node) {
 
     private static final String DRY_RUN = "dry-run";
     private static final int LONGEST_CONFIRM_SEC = 86_400;
 
     /** @param state {@code running}, {@code refused}, {@code earlier}, or after a split {@code lost} and then {@code aside} */
-    record RevisionView(
+    public record RevisionView(
             int number, String id, String parent, String author, String node, long timeMs, String note, String state) {}
 
     /** @param confirmSec until the newest takes itself back */
-    record HistoryView(List<RevisionView> revisions, Optional<Long> confirmSec) {}
+    public record HistoryView(List<RevisionView> revisions, Optional<Long> confirmSec) {}
 
     /** @param lists comment lines with the content of the lists of clients; a backup appends them to the text */
-    record RevisionTextView(String id, String text, String lists) {}
+    public record RevisionTextView(String id, String text, String lists) {}
 
-    record RevisionResultView(
+    public record RevisionResultView(
             boolean success,
             String message,
             String parent,
@@ -48,9 +48,10 @@ record RevisionRoutes(ManagedNode node) {
      * @param unknown the other living peers, which are of earlier versions
      * @param unsaved from what runs to this node's file
      */
-    record DifferencesView(Map<String, List<ChangeView>> peers, List<String> unknown, List<ChangeView> unsaved) {}
+    public record DifferencesView(
+            Map<String, List<ChangeView>> peers, List<String> unknown, List<ChangeView> unsaved) {}
 
-    record InvitationView(String command) {}
+    public record InvitationView(String command) {}
 
     List<Route> routes() {
         return List.of(

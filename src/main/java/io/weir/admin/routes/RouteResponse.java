@@ -32,7 +32,7 @@ public record RouteResponse(int status, Object body, Map<String, String> headers
     }
 
     /** The answer of an operation without a resource to show. */
-    record Done(boolean success, String message) {}
+    public record Done(boolean success, String message) {}
 
     static RouteResponse done(String message) {
         return ok(new Done(true, message));

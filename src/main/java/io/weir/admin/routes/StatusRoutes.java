@@ -24,7 +24,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Liveness, readiness and status of the node. */
-final class StatusRoutes {
+public final class StatusRoutes {
 
     /** Reading all counters from the kernel is expensive. All callers share one read within this time. */
     private static final Duration OLDEST_VERDICTS = Duration.ofMillis(100);
@@ -60,7 +60,7 @@ final class StatusRoutes {
     record AliveView(String status) {}
 
     /** @param why the reason if the node is not ready; else empty */
-    record ReadyView(boolean ready, String why) {}
+    public record ReadyView(boolean ready, String why) {}
 
     /**
      * @param running always true
@@ -83,7 +83,7 @@ final class StatusRoutes {
      * @param outages what is wrong at present
      * @param events readers of {@code GET events}
      */
-    record StatusView(
+    public record StatusView(
             boolean running,
             String host,
             String version,
@@ -113,7 +113,7 @@ final class StatusRoutes {
      * @param message what is wrong, and what to do
      * @param sinceMs how long it has lasted
      */
-    record OutageView(String kind, String subject, String message, boolean stopsTraffic, long sinceMs) {
+    public record OutageView(String kind, String subject, String message, boolean stopsTraffic, long sinceMs) {
 
         static OutageView of(Ongoing ongoing) {
             Outage outage = ongoing.outage();
@@ -131,7 +131,7 @@ final class StatusRoutes {
      * @param targets how many see this address
      * @param why one sentence
      */
-    record SourceView(String proxyName, Optional<String> address, int targets, String why) {
+    public record SourceView(String proxyName, Optional<String> address, int targets, String why) {
 
         static SourceView of(SourceUse use) {
             return new SourceView(
@@ -143,17 +143,17 @@ final class StatusRoutes {
     }
 
     /** @param outcome as in {@code lb_tls_hellos_total} */
-    record HelloView(String proxyName, String outcome, long connections) {}
+    public record HelloView(String proxyName, String outcome, long connections) {}
 
     /**
      * @param instance keepalived's name for it
      * @param role {@code master}, {@code backup}, {@code fault} or {@code stopped}
      * @param sinceMs time in this role
      */
-    record VipView(String instance, String role, long sinceMs) {}
+    public record VipView(String instance, String role, long sinceMs) {}
 
     /** @param why it is not announced; else empty */
-    record AnnouncementView(String vip, boolean announced, String why) {
+    public record AnnouncementView(String vip, boolean announced, String why) {
         static AnnouncementView of(BgpStatus.Vip vip) {
             return new AnnouncementView(
                     vip.address().toString(), vip.isAnnounced(), vip.withheld().orElse(""));

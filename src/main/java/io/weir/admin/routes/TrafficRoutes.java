@@ -17,7 +17,7 @@ import java.util.TreeMap;
 import java.util.concurrent.locks.ReentrantLock;
 
 /** Traffic of targets. Each answer reads all counters, so only one request is handled at a time. */
-final class TrafficRoutes {
+public final class TrafficRoutes {
 
     private final ManagedNode node;
     private final ReentrantLock reading = new ReentrantLock();
@@ -32,7 +32,7 @@ final class TrafficRoutes {
      * @param active open connections
      * @param open the same as {@code active}; both fields are part of the released API
      */
-    record VolumeView(
+    public record VolumeView(
             long active,
             long open,
             long packetsToTarget,
@@ -45,13 +45,14 @@ final class TrafficRoutes {
      * @param opened new connections by this proxy
      * @param volume open connections and traffic by this proxy
      */
-    record TargetTrafficView(String proxyName, String targetId, long opened, VolumeView volume) {}
+    public record TargetTrafficView(String proxyName, String targetId, long opened, VolumeView volume) {}
 
     /**
      * @param targetId null for connections that got no target
      * @param failure as in {@code lb_failed_connections_total}
      */
-    record FailureView(String proxyName, Optional<String> targetId, String failure, long connections, String meaning) {
+    public record FailureView(
+            String proxyName, Optional<String> targetId, String failure, long connections, String meaning) {
 
         static FailureView of(FailureCount count, Diagnosis diagnosis) {
             return new FailureView(
@@ -70,7 +71,7 @@ final class TrafficRoutes {
      * @param tables by name
      * @param eventsLost connection events that were lost because the buffer was full
      */
-    record TrafficView(
+    public record TrafficView(
             long opened,
             VolumeView volume,
             List<TargetTrafficView> targets,

@@ -12,15 +12,10 @@ import com.fasterxml.jackson.core.StreamWriteFeature;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.JsonSerializable;
-import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.SerializerProvider;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.jsontype.TypeSerializer;
-import com.fasterxml.jackson.databind.module.SimpleModule;
 import io.weir.admin.HttpError;
-import io.weir.admin.HttpErrors;
 import io.weir.model.Heap;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -29,7 +24,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 
 /** Writes views as JSON with names in kebab-case, and reads requests as plain trees. */
@@ -53,39 +47,9 @@ public final class ApiJson {
                         .build())
                 .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
                 .build();
-        SimpleModule ours = new SimpleModule();
-        ours.addSerializer(Optional.class, new Absent());
-        ours.addSerializer(Enum.class, new Constant());
-        return JsonMapper.builder(factory)
-                .propertyNamingStrategy(PropertyNamingStrategies.KEBAB_CASE)
+        return ViewJson.mapper(factory)
                 .disable(StreamWriteFeature.AUTO_CLOSE_TARGET)
-                .addModule(ours)
                 .build();
-    }
-
-    /** An empty {@code Optional} is null. */
-    @SuppressWarnings("rawtypes")
-    private static final class Absent extends JsonSerializer<Optional> {
-        @Override
-        public void serialize(Optional value, JsonGenerator generator, SerializerProvider provider) throws IOException {
-            Optional<?> any = value;
-            if (any.isPresent()) {
-                provider.defaultSerializeValue(any.get(), generator);
-            } else {
-                generator.writeNull();
-            }
-        }
-    }
-
-    /** {@code HALF_OPEN} is {@code "half-open"}. */
-    @SuppressWarnings("rawtypes")
-    private static final class Constant extends JsonSerializer<Enum> {
-        private final Map<Enum<?>, String> words = new ConcurrentHashMap<>();
-
-        @Override
-        public void serialize(Enum value, JsonGenerator generator, SerializerProvider provider) throws IOException {
-            generator.writeString(words.computeIfAbsent((Enum<?>) value, HttpErrors::kebab));
-        }
     }
 
     public static byte[] bytes(Object view) {

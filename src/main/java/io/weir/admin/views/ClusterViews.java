@@ -74,7 +74,7 @@ public final class ClusterViews {
      * @param malformed dropped invalid messages
      * @param otherVersion dropped messages of nodes with another version
      */
-    record FlowsView(
+    public record FlowsView(
             boolean inSync,
             long own,
             long shadows,

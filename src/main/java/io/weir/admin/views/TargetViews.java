@@ -56,7 +56,7 @@ public final class TargetViews {
      * @param cause what excludes the target, or what it suffers from if all targets have failed; else null
      * @param openConnections those that count against its limit; null without a limit
      */
-    record TargetHealthView(
+    public record TargetHealthView(
             String targetId,
             String destination,
             Optional<String> name,

@@ -1,0 +1,60 @@
+package io.weir.admin.views;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.databind.JsonSerializer;
+import com.fasterxml.jackson.databind.PropertyNamingStrategies;
+import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import java.io.IOException;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The JSON form of view records, shared by the admin API and the command line. It must not use the web server or the
+ * log, because loading them would slow down every command.
+ */
+public final class ViewJson {
+
+    private ViewJson() {}
+
+    /** A mapper that writes field names and enum constants in kebab-case, and an empty {@code Optional} as null. */
+    public static JsonMapper.Builder mapper(JsonFactory factory) {
+        return JsonMapper.builder(factory)
+                .propertyNamingStrategy(PropertyNamingStrategies.KEBAB_CASE)
+                .addModule(new SimpleModule()
+                        .addSerializer(Optional.class, new OptionalSerializer())
+                        .addSerializer(Enum.class, new EnumSerializer()));
+    }
+
+    /** The JSON string of an enum constant: {@code HALF_OPEN} is {@code half-open}. */
+    public static String kebab(Enum<?> constant) {
+        return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    @SuppressWarnings("rawtypes")
+    private static final class OptionalSerializer extends JsonSerializer<Optional> {
+        @Override
+        public void serialize(Optional value, JsonGenerator generator, SerializerProvider provider) throws IOException {
+            Optional<?> any = value;
+            if (any.isPresent()) {
+                provider.defaultSerializeValue(any.get(), generator);
+            } else {
+                generator.writeNull();
+            }
+        }
+    }
+
+    @SuppressWarnings("rawtypes")
+    private static final class EnumSerializer extends JsonSerializer<Enum> {
+        private final Map<Enum<?>, String> words = new ConcurrentHashMap<>();
+
+        @Override
+        public void serialize(Enum value, JsonGenerator generator, SerializerProvider provider) throws IOException {
+            generator.writeString(words.computeIfAbsent((Enum<?>) value, ViewJson::kebab));
+        }
+    }
+}
