@@ -4,9 +4,7 @@ import io.weir.model.Plural;
 import io.weir.model.Subscription;
 import io.weir.policy.HealthTrack;
 import io.weir.policy.VipRole;
-import java.time.Duration;
 import java.util.Locale;
-import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -14,34 +12,27 @@ import org.slf4j.LoggerFactory;
  * Logs the changes of targets and VIPs, because operators look there first. Changes of weights follow from them and are
  * not logged.
  */
-public final class NoticeLog implements AutoCloseable {
+public final class NoticeLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(NoticeLog.class);
 
     /** How many notices can wait: enough for all targets of a host that fails. */
     public static final int CAPACITY = 4096;
 
-    private static final Duration MAX_WAIT = Duration.ofSeconds(1);
-
     private final Subscription<Notice> notices;
-    private final Thread thread;
+
     private long lost;
 
-    public NoticeLog(Subscription<Notice> notices) {
+    private NoticeLog(Subscription<Notice> notices) {
         this.notices = notices;
-        this.thread = Thread.ofVirtual().name("weir-notices").start(this::run);
     }
 
-    private void run() {
-        try {
-            while (!notices.isClosed()) {
-                Optional<Notice> notice = notices.next(MAX_WAIT);
-                notice.ifPresent(NoticeLog::write);
-                logLost();
-            }
-        } catch (InterruptedException ended) {
-            Thread.currentThread().interrupt();
-        }
+    public static void start(Scheduler scheduler, Subscription<Notice> notices) {
+        NoticeLog log = new NoticeLog(notices);
+        scheduler.consume("notices", notices, notice -> {
+            write(notice);
+            log.logLost();
+        });
     }
 
     private void logLost() {
@@ -111,11 +102,5 @@ public final class NoticeLog implements AutoCloseable {
 
     private static String word(Enum<?> value) {
         return value.name().toLowerCase(Locale.ROOT).replace('_', '-');
-    }
-
-    @Override
-    public void close() {
-        notices.close();
-        thread.interrupt();
     }
 }

@@ -7,6 +7,7 @@ import io.weir.admin.metrics.ReloadCounts.Result;
 import io.weir.admin.server.AdminServer;
 import io.weir.config.ConfigException;
 import io.weir.config.StoredList;
+import io.weir.engine.Scheduler;
 import io.weir.model.Desired;
 import io.weir.model.Outage;
 import io.weir.model.Settings;
@@ -47,7 +48,7 @@ public final class Daemon implements RunningNode {
     private final ReloadRequests requests;
     private final Optional<ConfigWatch> watch;
     private final VipReadiness participation;
-    private final HeapWatch heap;
+    private final Scheduler scheduler = new Scheduler();
 
     /** Set last, because it says that the node is ready. Reloads can come before. */
     private volatile Optional<SystemdNotifier> systemd = Optional.empty();
@@ -82,7 +83,7 @@ public final class Daemon implements RunningNode {
             throw failed;
         }
         participation.start();
-        this.heap = HeapWatch.start();
+        HeapWatch.start(scheduler);
         record.recordConfiguration(configuration().orElseThrow());
         record.recordOwnFile(request.desired());
         keepLists();
@@ -183,7 +184,7 @@ public final class Daemon implements RunningNode {
     @Override
     public void close() {
         systemd.ifPresent(SystemdNotifier::close);
-        heap.close();
+        scheduler.close();
         watch.ifPresent(ConfigWatch::close);
         requests.close();
         servers.close();

@@ -28,6 +28,7 @@ import io.weir.dataplane.flows.KernelInspection;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.Notice;
 import io.weir.engine.NoticeLog;
+import io.weir.engine.Scheduler;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.HookStatus;
 import io.weir.engine.Snapshot.Purpose;
@@ -103,6 +104,7 @@ public final class Node implements Operations {
     private final Optional<ClusterService> clusterService;
     private final KernelDataplane dataplane;
     private final Engine engine;
+    private final Scheduler scheduler = new Scheduler();
     private final StateStore keeper;
     private final TargetProbes probes;
     private final EngineOperations local;
@@ -145,7 +147,8 @@ public final class Node implements Operations {
                 new StateStore(desired.settings().pinPath(), file, pins.isAdopted(), engine, facts), StateStore::close);
         Optional<Image> inherited = keeper.isInherited() ? Optional.of(dataplane.read()) : Optional.empty();
         engine.start();
-        resources.add(new NoticeLog(engine.subscribe(NoticeLog.CAPACITY)), NoticeLog::close);
+        resources.add(scheduler, Scheduler::close);
+        NoticeLog.start(scheduler, engine.subscribe(NoticeLog.CAPACITY));
         NextHopWatch nextHops = resources
                 .add(new NextHopWatch(desired.settings().pinPath()), NextHopWatch::close)
                 .start();
@@ -175,7 +178,7 @@ public final class Node implements Operations {
                         .map(observer -> new FlowStatistics(dataplane.events(), names, failures, observer))
                         .orElseGet(() -> new FlowStatistics(dataplane.events(), names, failures)),
                 FlowStatistics::close);
-        resources.add(new EndpointProbes(statistics.stream()), EndpointProbes::close);
+        EndpointProbes.start(scheduler, statistics.stream());
         this.connections = new TrackedConnections(dataplane, names);
         this.counts = dataplane.counters();
         this.diagnosis = new Diagnosis(
@@ -321,9 +324,7 @@ public final class Node implements Operations {
      */
     private void join(ClusterService cluster) {
         Consumer<Notice.MemberNotice> shares = new PortShares(cluster.membership(), dataplane)::changed;
-        resources.add(
-                new MembershipNotifier(cluster.membership(), shares.andThen(engine::announce)),
-                MembershipNotifier::close);
+        MembershipNotifier.start(scheduler, cluster.membership(), shares.andThen(engine::announce));
         cluster.start(engine, probes);
         resources.add(cluster, ClusterService::close);
     }

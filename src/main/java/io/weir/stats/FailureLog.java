@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.stats;
 
+import io.weir.engine.Scheduler;
 import io.weir.model.Feed;
 import io.weir.model.Subscription;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -11,21 +13,12 @@ import java.util.Deque;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Keeps the latest failed connections, and hands them to the access log. */
 public final class FailureLog implements AutoCloseable {
 
-    private static final Logger LOG = LoggerFactory.getLogger(FailureLog.class);
-
     /** Of each kind, so that a flood of one kind pushes no other out. */
     static final int KEPT = 1000;
-
-    private static final long POLL_MS = 100;
 
     /** A line of the access log. */
     sealed interface Entry {}
@@ -38,8 +31,7 @@ public final class FailureLog implements AutoCloseable {
     private final FailureSource source;
     private final Map<Failure, Deque<FailedConnection>> latest = new EnumMap<>(Failure.class);
     private final Feed<Entry> entries = new Feed<>();
-    private final ScheduledExecutorService reader = Executors.newSingleThreadScheduledExecutor(
-            Thread.ofPlatform().name("weir-failures").daemon().factory());
+    private final Scheduler scheduler = new Scheduler();
     private final long omittedAtStart;
     private long omitted;
 
@@ -50,17 +42,8 @@ public final class FailureLog implements AutoCloseable {
     }
 
     void start() {
-        var _ = reader.scheduleWithFixedDelay(() -> guarded(this::read), POLL_MS, POLL_MS, TimeUnit.MILLISECONDS);
-        var _ = reader.scheduleWithFixedDelay(() -> guarded(this::logOmitted), 1, 1, TimeUnit.SECONDS);
-    }
-
-    /** An exception would end the schedule. */
-    private static void guarded(Runnable work) {
-        try {
-            work.run();
-        } catch (RuntimeException failed) {
-            LOG.warn("failed connections could not be read: {}", failed.toString());
-        }
+        scheduler.every("failures", Duration.ofMillis(100), this::read);
+        scheduler.every("omitted-failures", Duration.ofSeconds(1), this::logOmitted);
     }
 
     private synchronized void read() {
@@ -110,6 +93,6 @@ public final class FailureLog implements AutoCloseable {
 
     @Override
     public void close() {
-        reader.close();
+        scheduler.close();
     }
 }

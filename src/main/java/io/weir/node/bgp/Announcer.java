@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.node.bgp;
 
+import io.weir.engine.Scheduler;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.Announce;
@@ -17,8 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,8 +31,8 @@ public final class Announcer implements AutoCloseable {
     private final Path pinPath;
     private final Supplier<Snapshot> snapshots;
     private final Supplier<Optional<String>> unready;
-    private final CountDownLatch closed = new CountDownLatch(1);
-    private final Thread thread = Thread.ofPlatform().name("weir-bgp").daemon().unstarted(this::run);
+    private final Scheduler scheduler = new Scheduler();
+    private Optional<Announcements> routes = Optional.empty();
     private volatile BgpStatus status = BgpStatus.NONE;
 
     /** @param unready why the node may have no VIP now */
@@ -44,7 +43,7 @@ public final class Announcer implements AutoCloseable {
     }
 
     public void start() {
-        thread.start();
+        scheduler.every("bgp", INTERVAL, this::poll);
     }
 
     /** Never waits. */
@@ -52,23 +51,13 @@ public final class Announcer implements AutoCloseable {
         return status;
     }
 
-    private void run() {
-        Optional<Announcements> announcements = Optional.empty();
+    private void poll() {
         try {
-            do {
-                try {
-                    announcements = announcements.or(() -> Optional.of(new Announcements(pinPath)));
-                    update(announcements.orElseThrow());
-                } catch (RuntimeException failed) {
-                    status = new BgpStatus(
-                            status.vips(),
-                            status.sessions(),
-                            Optional.of(
-                                    "the VIPs cannot be given to BIRD, which is tried again: " + failed.getMessage()));
-                }
-            } while (!closed.await(INTERVAL.toMillis(), TimeUnit.MILLISECONDS));
-        } catch (InterruptedException ended) {
-            Thread.currentThread().interrupt();
+            routes = routes.or(() -> Optional.of(new Announcements(pinPath)));
+            update(routes.orElseThrow());
+        } catch (RuntimeException failed) {
+            String problem = "the VIPs cannot be given to BIRD, which is tried again: " + failed.getMessage();
+            status = new BgpStatus(status.vips(), status.sessions(), Optional.of(problem));
         }
     }
 
@@ -117,11 +106,6 @@ public final class Announcer implements AutoCloseable {
     /** The announcements stay. */
     @Override
     public void close() {
-        closed.countDown();
-        try {
-            thread.join();
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        scheduler.close();
     }
 }

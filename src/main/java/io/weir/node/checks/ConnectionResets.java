@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.node.checks;
 
-import io.weir.engine.DataplaneException;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.facts.Adjustment;
@@ -34,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * {@code :on-unhealthy :reset}. Ends the TCP connections that this node carries to a target that has failed or was removed. Each node
  * does so for its own, and also for those that it takes over later.
  */
-public final class ConnectionResets implements AutoCloseable {
+public final class ConnectionResets {
     private static final Logger LOG = LoggerFactory.getLogger(ConnectionResets.class);
 
     private static final Duration MAX_WAIT = Duration.ofSeconds(1);
@@ -42,8 +41,7 @@ public final class ConnectionResets implements AutoCloseable {
     private final Engine engine;
     private final TrackedFlows flows;
     private final DataPathCounts counts;
-    private final Thread thread =
-            Thread.ofPlatform().name("weir-resets").daemon().unstarted(this::follow);
+    private Snapshot seen = Snapshot.NONE;
 
     /** The connections of each failed or removed target at the last look. The table is walked again only if there are more. */
     private Map<Place, Long> walked = Map.of();
@@ -55,23 +53,12 @@ public final class ConnectionResets implements AutoCloseable {
         this.engine = engine;
         this.flows = flows;
         this.counts = counts;
-        thread.start();
     }
 
-    private void follow() {
-        try {
-            for (Snapshot seen = engine.snapshot();
-                    !engine.isClosed();
-                    seen = engine.awaitAfter(seen.generation(), MAX_WAIT)) {
-                try {
-                    look(seen, engine.state());
-                } catch (DataplaneException refused) {
-                    LOG.warn("connections of failed targets are not reset yet: {}", refused.getMessage());
-                }
-            }
-        } catch (InterruptedException closed) {
-            Thread.currentThread().interrupt();
-        }
+    /** Waits for the next snapshot, for a second at most, and resets the connections that are due. */
+    public void awaitAndReset() throws InterruptedException {
+        seen = engine.awaitAfter(seen.generation(), MAX_WAIT);
+        look(seen, engine.state());
     }
 
     private void look(Snapshot snapshot, State state) {
@@ -145,17 +132,6 @@ public final class ConnectionResets implements AutoCloseable {
         flows.end(ended);
         if (!ended.isEmpty()) {
             LOG.info("reset {} of failed or removed targets", Plural.of(ended.size(), "connection"));
-        }
-    }
-
-    /** Waits for the thread, which reads the data path. */
-    @Override
-    public void close() {
-        thread.interrupt();
-        try {
-            thread.join();
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
         }
     }
 }

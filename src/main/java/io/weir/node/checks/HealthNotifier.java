@@ -24,15 +24,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Runs a proxy's {@code :notify} when the health of one of its targets changes. The programs run one at a time, in the order of the changes. */
-public final class HealthNotifier implements AutoCloseable {
+public final class HealthNotifier {
     private static final Logger LOG = LoggerFactory.getLogger(HealthNotifier.class);
 
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
     private final Engine engine;
-    private final ProcessReaper reaper = new ProcessReaper();
-    private final Thread thread = Thread.ofVirtual().name("weir-notify").unstarted(this::follow);
+    private final ProcessReaper reaper;
+    private Snapshot seen = Snapshot.NONE;
 
     /** The targets whose last notification said that they are unhealthy. */
     private final Set<ProxyTarget> down = new HashSet<>();
@@ -42,15 +42,15 @@ public final class HealthNotifier implements AutoCloseable {
      *
      * @param started when this process did, on the engine's clock; a target that has failed before is no news
      */
-    public HealthNotifier(Engine engine, long started) {
+    public HealthNotifier(Engine engine, long started, ProcessReaper reaper) {
         this.engine = engine;
+        this.reaper = reaper;
         engine.state().conditions().forced().forEach((target, isHealthy) -> known(target, !isHealthy));
         engine.state()
                 .conditions()
                 .health()
                 .forEach((target, health) ->
                         known(target, health.status() == HealthTrack.Status.UNHEALTHY && health.since() < started));
-        thread.start();
     }
 
     private void known(ProxyTarget target, boolean isDown) {
@@ -60,22 +60,15 @@ public final class HealthNotifier implements AutoCloseable {
     }
 
     /** It follows the state and not the notices, so a slow program makes it skip changes, but never miss the last one. */
-    private void follow() {
-        try {
-            for (Snapshot seen = engine.snapshot();
-                    !engine.isClosed();
-                    seen = engine.awaitAfter(seen.generation(), MAX_WAIT)) {
-                State state = engine.state();
-                for (Snapshot.ProxyStatus status : seen.proxies()) {
-                    if (status.proxy().option(ProxyOption.NOTIFY).isPresent()) {
-                        for (Endpoint endpoint : status.endpoints().toList()) {
-                            tell(status.proxy(), new ProxyTarget(status.proxy().name(), endpoint), state);
-                        }
-                    }
+    public void notifyChanges() throws InterruptedException {
+        seen = engine.awaitAfter(seen.generation(), MAX_WAIT);
+        State state = engine.state();
+        for (Snapshot.ProxyStatus status : seen.proxies()) {
+            if (status.proxy().option(ProxyOption.NOTIFY).isPresent()) {
+                for (Endpoint endpoint : status.endpoints().toList()) {
+                    tell(status.proxy(), new ProxyTarget(status.proxy().name(), endpoint), state);
                 }
             }
-        } catch (InterruptedException closed) {
-            Thread.currentThread().interrupt();
         }
     }
 
@@ -98,11 +91,5 @@ public final class HealthNotifier implements AutoCloseable {
         } catch (IOException unstarted) {
             LOG.warn("command {} for target {} does not start: {}", name, target, unstarted.getMessage());
         }
-    }
-
-    @Override
-    public void close() {
-        thread.interrupt();
-        reaper.close();
     }
 }

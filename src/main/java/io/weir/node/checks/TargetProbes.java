@@ -3,6 +3,7 @@ package io.weir.node.checks;
 import io.weir.admin.metrics.CheckLatencies;
 import io.weir.cluster.facts.LocalChecks;
 import io.weir.engine.RefusedException;
+import io.weir.engine.Scheduler;
 import io.weir.engine.Snapshot;
 import io.weir.engine.facts.CheckResults;
 import io.weir.engine.loop.Engine;
@@ -45,8 +46,9 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     private final Engine engine;
     private final TargetChecks checks;
     private final NameLookups names;
-    private final Thread follower =
-            Thread.ofPlatform().name("weir-probing").daemon().unstarted(this::followConfiguration);
+    private final Scheduler scheduler = new Scheduler();
+    private Snapshot seen = Snapshot.NONE;
+    private CheckResults seenResults;
 
     private volatile CheckResults updatedFor;
     private volatile boolean hasFirstResults;
@@ -59,6 +61,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     private TargetProbes(Engine engine, NameResolver resolver, Optional<Path> dnsCache, DsrCheckRouter detours) {
         this.engine = engine;
         this.updatedFor = engine.state().checks();
+        this.seenResults = updatedFor;
         this.checks = new TargetChecks(engine, detours);
         this.names = new NameLookups(engine, resolver, dnsCache);
     }
@@ -80,30 +83,19 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     public TargetProbes start(Desired desired, Set<String> optionalHosts) {
         names.start(desired, optionalHosts);
         checks.start();
-        follower.start();
+        scheduler.loop("probing", this::followConfiguration);
         return this;
     }
 
-    private void followConfiguration() {
-        Snapshot seen = engine.snapshot();
-        CheckResults results = engine.state().checks();
-        update();
-        try {
-            while (!engine.isClosed()) {
-                Snapshot next = engine.awaitAfter(seen.generation(), MAX_WAIT);
-                CheckResults before = results;
-                results = engine.state().checks();
-                if (!next.hasProxiesOf(seen.proxies())
-                        || !next.settings().equals(seen.settings())
-                        || results != before) {
-                    update();
-                }
-                names.followFiles();
-                seen = next;
-            }
-        } catch (InterruptedException closed) {
-            Thread.currentThread().interrupt();
+    private void followConfiguration() throws InterruptedException {
+        Snapshot next = engine.awaitAfter(seen.generation(), MAX_WAIT);
+        CheckResults before = seenResults;
+        seenResults = engine.state().checks();
+        if (!next.hasProxiesOf(seen.proxies()) || !next.settings().equals(seen.settings()) || seenResults != before) {
+            update();
         }
+        names.followFiles();
+        seen = next;
     }
 
     /** Reads the latest snapshot under the lock, so that a slow caller cannot bring an old configuration back. */
@@ -139,9 +131,9 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     public void awaitFirstChecks() {
         try {
             long deadline = engine.now() + Duration.ofMinutes(1).toMillis();
-            Snapshot seen = engine.snapshot();
+            Snapshot latest = engine.snapshot();
             while (firstChecks().isPresent() && !engine.isClosed() && engine.now() < deadline) {
-                seen = engine.awaitAfter(seen.generation(), MAX_WAIT);
+                latest = engine.awaitAfter(latest.generation(), MAX_WAIT);
             }
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
@@ -229,7 +221,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
 
     @Override
     public void close() {
-        follower.interrupt();
+        scheduler.close();
         checks.close();
         names.close();
     }

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.node.host;
 
+import io.weir.engine.Scheduler;
 import io.weir.linux.KernelException;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.RawSocket;
 import io.weir.model.Flow;
-import io.weir.model.Subscription;
 import io.weir.stats.FlowStream;
 import io.weir.stats.ProbeRequest;
-import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,32 +22,19 @@ import org.slf4j.LoggerFactory;
  * client gets a SYN-ACK, and the target of a deleted connection a SYN. Any other target gets an ACK, because a SYN could open a connection
  * there that has no PROXY header.
  */
-public final class EndpointProbes implements AutoCloseable {
+public final class EndpointProbes {
     private static final Logger LOG = LoggerFactory.getLogger(EndpointProbes.class);
 
     /** The data path repeats a request that finds this queue full. */
     private static final int CAPACITY = 65_536;
 
-    private static final Duration MAX_WAIT = Duration.ofSeconds(10);
-
-    private final Subscription<ProbeRequest> requests;
-    private final Thread thread;
     private boolean hasWarned;
 
-    /** Must be created before the stream starts, in the node's network namespace. */
-    public EndpointProbes(FlowStream events) {
-        this.requests = events.subscribeToProbes(CAPACITY);
-        this.thread = Thread.ofPlatform().name("weir-probes").daemon().start(this::run);
-    }
+    private EndpointProbes() {}
 
-    private void run() {
-        try {
-            while (!requests.isClosed()) {
-                requests.next(MAX_WAIT).ifPresent(this::probe);
-            }
-        } catch (InterruptedException closed) {
-            Thread.currentThread().interrupt();
-        }
+    /** Must be called before the stream starts, in the node's network namespace. */
+    public static void start(Scheduler scheduler, FlowStream events) {
+        scheduler.consume("probes", events.subscribeToProbes(CAPACITY), new EndpointProbes()::probe);
     }
 
     private void probe(ProbeRequest request) {
@@ -78,11 +64,5 @@ public final class EndpointProbes implements AutoCloseable {
                         refused.getMessage());
             }
         }
-    }
-
-    @Override
-    public void close() {
-        requests.close();
-        thread.interrupt();
     }
 }

@@ -1,6 +1,7 @@
 package io.weir.node.host;
 
 import io.weir.dataplane.host.Sysctls;
+import io.weir.engine.Scheduler;
 import io.weir.engine.Snapshot;
 import io.weir.engine.facts.Event;
 import io.weir.engine.loop.Engine;
@@ -8,11 +9,10 @@ import io.weir.linux.net.NetworkChanges;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,11 +45,12 @@ public final class HostWatch implements AutoCloseable {
     private final HostView host;
     private final Consumer<Set<Endpoint>> reported;
     private final NetworkChanges changes = new NetworkChanges();
-    private final CountDownLatch closed = new CountDownLatch(1);
+    private final Scheduler scheduler = new Scheduler();
     private volatile Set<Endpoint> initialTargets = Set.of();
     private volatile Set<Endpoint> reportedTargets = Set.of();
     private volatile Map<IpAddress, Set<IpAddress>> reportedServers = Map.of();
     private volatile boolean mustRetry;
+    private int polls;
 
     HostWatch(Engine engine, HostView host) {
         this(engine, host, _ -> {});
@@ -68,25 +69,18 @@ public final class HostWatch implements AutoCloseable {
         try {
             report(targets);
         } catch (RuntimeException failed) {
-            changes.release(); // because no thread was started that would do it
+            close();
             throw failed;
         }
-        Thread.ofPlatform().name("weir-network").daemon().start(this::followNetwork);
-        Thread.ofPlatform().name("weir-targets").daemon().start(this::followTargets);
+        scheduler.every("network", Duration.ofMillis(BURST_MS), this::awaitNetworkChange);
+        scheduler.every("targets", Duration.ofSeconds(TARGET_POLL_SECONDS), this::pollTargets);
         return this;
     }
 
-    private void followNetwork() {
-        try {
-            while (changes.await()) {
-                engine.tell(new Event.NetworkChanged());
-                reportAll();
-                closed.await(BURST_MS, TimeUnit.MILLISECONDS);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } finally {
-            changes.release();
+    private void awaitNetworkChange() {
+        if (changes.await()) {
+            engine.tell(new Event.NetworkChanged());
+            reportAll();
         }
     }
 
@@ -104,20 +98,13 @@ public final class HostWatch implements AutoCloseable {
         }
     }
 
-    private void followTargets() {
-        try {
-            int seconds = 0;
-            do {
-                seconds++;
-                if (mustRetry
-                        || seconds % INTERFACE_POLL_SECONDS == 0
-                        || !targets().equals(reportedTargets)
-                        || !ServerMacs.servers(engine.snapshot()).equals(reportedServers)) {
-                    reportAll();
-                }
-            } while (!closed.await(TARGET_POLL_SECONDS, TimeUnit.SECONDS));
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+    private void pollTargets() {
+        polls++;
+        if (mustRetry
+                || polls % INTERFACE_POLL_SECONDS == 0
+                || !targets().equals(reportedTargets)
+                || !ServerMacs.servers(engine.snapshot()).equals(reportedServers)) {
+            reportAll();
         }
     }
 
@@ -158,7 +145,8 @@ public final class HostWatch implements AutoCloseable {
 
     @Override
     public void close() {
-        closed.countDown();
         changes.close();
+        scheduler.close();
+        changes.release();
     }
 }

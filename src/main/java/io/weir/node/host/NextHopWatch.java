@@ -1,6 +1,7 @@
 package io.weir.node.host;
 
 import io.weir.dataplane.host.NextHopNeighbours;
+import io.weir.engine.Scheduler;
 import io.weir.linux.net.KernelRoutes;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.NetworkLink;
@@ -30,9 +31,9 @@ public final class NextHopWatch implements AutoCloseable {
 
     private final NextHopNeighbours neighbours;
     private final Semaphore changes = new Semaphore(0);
-    private final Thread thread =
-            Thread.ofPlatform().name("weir-next-hops").daemon().unstarted(this::follow);
+    private final Scheduler scheduler = new Scheduler();
     private volatile Set<Endpoint> targets = Set.of();
+    private volatile boolean hasTargets;
 
     /** @param pinPath of the data path */
     public NextHopWatch(Path pinPath) {
@@ -41,29 +42,24 @@ public final class NextHopWatch implements AutoCloseable {
 
     /** Starts looking after the first call of {@link #changed}, on a thread that ends with {@link #close}. */
     public NextHopWatch start() {
-        thread.start();
+        scheduler.loop("next-hops", this::follow);
         return this;
     }
 
     /** Targets, links, routes or neighbours have changed. */
     public void changed(Set<Endpoint> presentTargets) {
         targets = presentTargets;
+        hasTargets = true;
         changes.release();
     }
 
-    private void follow() {
-        try {
-            changes.acquire();
-            while (true) {
-                changes.drainPermits();
-                long start = System.nanoTime();
-                look();
-                long spent = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
-                Thread.sleep(Math.max(LEAST_REST_MS, spent * REST_FACTOR));
-                changes.tryAcquire(POLL_SECONDS, TimeUnit.SECONDS);
-            }
-        } catch (InterruptedException closed) {
-            Thread.currentThread().interrupt();
+    private void follow() throws InterruptedException {
+        if (changes.tryAcquire(POLL_SECONDS, TimeUnit.SECONDS) || hasTargets) {
+            changes.drainPermits();
+            long start = System.nanoTime();
+            look();
+            long spent = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
+            Thread.sleep(Math.max(LEAST_REST_MS, spent * REST_FACTOR));
         }
     }
 
@@ -86,17 +82,6 @@ public final class NextHopWatch implements AutoCloseable {
     /** Ends the watch. The kernel keeps the MAC addresses known without it. */
     @Override
     public void close() {
-        thread.interrupt();
-        boolean interrupted = false;
-        while (thread.isAlive()) {
-            try {
-                thread.join(); // a detach must not find it at work
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        scheduler.close();
     }
 }

@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.node.host;
 
+import io.weir.engine.Scheduler;
 import io.weir.engine.Snapshot;
 import io.weir.linux.files.OwnFiles;
 import io.weir.model.Desired;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -25,13 +24,12 @@ import org.slf4j.LoggerFactory;
 public final class VipFile implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(VipFile.class);
-    private static final long INTERVAL_MS = 500;
+    private static final Duration INTERVAL = Duration.ofMillis(500);
 
     private final Path file;
     private final Supplier<Snapshot> snapshots;
     private final Supplier<Set<String>> nodes;
-    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
-            Thread.ofPlatform().name("weir-vips").daemon().factory());
+    private final Scheduler scheduler = new Scheduler();
     private Optional<List<String>> written = Optional.empty();
     private boolean hasFailed;
 
@@ -41,7 +39,7 @@ public final class VipFile implements AutoCloseable {
         this.snapshots = snapshots;
         this.nodes = nodes;
         update();
-        var _ = thread.scheduleWithFixedDelay(this::update, INTERVAL_MS, INTERVAL_MS, TimeUnit.MILLISECONDS);
+        scheduler.every("vips", INTERVAL, this::update);
     }
 
     private static Path of(Path pinPath) {
@@ -102,6 +100,6 @@ public final class VipFile implements AutoCloseable {
     /** The file stays. */
     @Override
     public void close() {
-        thread.close();
+        scheduler.close();
     }
 }

@@ -5,17 +5,17 @@ import io.weir.cluster.ConfigLinks;
 import io.weir.cluster.revision.ConfigFrame;
 import io.weir.cluster.revision.TextFingerprint;
 import io.weir.config.ServedText;
+import io.weir.engine.Scheduler;
 import io.weir.model.Change;
 import io.weir.model.Desired;
 import io.weir.model.NodeId;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -30,15 +30,14 @@ final class Comparison implements AutoCloseable {
     private final Supplier<Desired> configuration;
     private final Map<NodeId, ConfigFrame.Serves> heard = new ConcurrentHashMap<>();
     private final Map<NodeId, CompletableFuture<String>> asked = new ConcurrentHashMap<>();
-    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
-            Thread.ofVirtual().name("weir-comparison").factory());
+    private final Scheduler scheduler = new Scheduler();
     private Optional<Desired> described = Optional.empty();
     private volatile String fingerprint = "";
 
     Comparison(ConfigLinks links, Supplier<Desired> configuration) {
         this.links = links;
         this.configuration = configuration;
-        var _ = thread.scheduleWithFixedDelay(this::tell, 0, 1, TimeUnit.SECONDS);
+        scheduler.every("comparison", Duration.ofSeconds(1), this::tell);
     }
 
     private void tell() {
@@ -98,6 +97,6 @@ final class Comparison implements AutoCloseable {
 
     @Override
     public void close() {
-        thread.shutdownNow();
+        scheduler.close();
     }
 }

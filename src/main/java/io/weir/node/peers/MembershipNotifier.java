@@ -4,34 +4,16 @@ import io.weir.cluster.Membership;
 import io.weir.cluster.MembershipEvent;
 import io.weir.engine.Notice.MemberChange;
 import io.weir.engine.Notice.MemberNotice;
-import io.weir.model.Subscription;
-import java.time.Duration;
+import io.weir.engine.Scheduler;
 import java.util.function.Consumer;
 
 /** Turns membership events into notices for subscribers of the API. */
-public final class MembershipNotifier implements AutoCloseable {
+public final class MembershipNotifier {
 
-    private static final int WAITING = 1024;
-    private static final Duration LOOK = Duration.ofSeconds(1);
+    private MembershipNotifier() {}
 
-    private final Subscription<MembershipEvent> events;
-    private final Consumer<MemberNotice> listener;
-    private final Thread thread;
-
-    public MembershipNotifier(Membership membership, Consumer<MemberNotice> listener) {
-        this.events = membership.subscribe(WAITING);
-        this.listener = listener;
-        this.thread = Thread.ofVirtual().name("weir-members").start(this::run);
-    }
-
-    private void run() {
-        try {
-            while (!events.isClosed()) {
-                events.next(LOOK).map(MembershipNotifier::notice).ifPresent(listener);
-            }
-        } catch (InterruptedException ended) {
-            Thread.currentThread().interrupt();
-        }
+    public static void start(Scheduler scheduler, Membership membership, Consumer<MemberNotice> listener) {
+        scheduler.consume("members", membership.subscribe(1024), event -> listener.accept(notice(event)));
     }
 
     static MemberNotice notice(MembershipEvent event) {
@@ -47,11 +29,5 @@ public final class MembershipNotifier implements AutoCloseable {
             case MembershipEvent.NameTaken(var node, var address) ->
                 new MemberNotice(node, MemberChange.NAME_TAKEN, "by the node at " + address);
         };
-    }
-
-    @Override
-    public void close() {
-        events.close();
-        thread.interrupt();
     }
 }

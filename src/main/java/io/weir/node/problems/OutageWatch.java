@@ -1,5 +1,6 @@
 package io.weir.node.problems;
 
+import io.weir.engine.Scheduler;
 import io.weir.model.LogPause;
 import io.weir.model.Outage;
 import io.weir.model.Outage.Kind;
@@ -11,8 +12,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -31,9 +30,7 @@ public final class OutageWatch implements AutoCloseable {
     private final LongSupplier clock;
     private final LogPause failures;
     private final Map<Kind, Source> sources = new EnumMap<>(Kind.class);
-    private final CountDownLatch closed = new CountDownLatch(1);
-    private final Thread thread =
-            Thread.ofPlatform().name("weir-outages").daemon().unstarted(this::run);
+    private final Scheduler scheduler = new Scheduler();
     private volatile List<Seen> begun = List.of();
     private Consumer<List<Outage>> listener = _ -> {};
 
@@ -69,7 +66,7 @@ public final class OutageWatch implements AutoCloseable {
     }
 
     public void start() {
-        thread.start();
+        scheduler.every("outages", INTERVAL, this::look);
     }
 
     /** The present outages, in the order of their kinds. Never waits. */
@@ -79,16 +76,6 @@ public final class OutageWatch implements AutoCloseable {
         return present.stream()
                 .map(seen -> new Ongoing(seen.outage(), Duration.ofNanos(now - seen.first())))
                 .toList();
-    }
-
-    private void run() {
-        try {
-            do {
-                look();
-            } while (!closed.await(INTERVAL.toMillis(), TimeUnit.MILLISECONDS));
-        } catch (InterruptedException ended) {
-            Thread.currentThread().interrupt();
-        }
     }
 
     /** Asks all sources now. What a failing source said last stays. */
@@ -130,11 +117,6 @@ public final class OutageWatch implements AutoCloseable {
     /** Waits for the thread, because sources read maps that are closed next. */
     @Override
     public void close() {
-        closed.countDown();
-        try {
-            thread.join();
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        scheduler.close();
     }
 }

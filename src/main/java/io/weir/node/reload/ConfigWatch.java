@@ -1,6 +1,7 @@
 package io.weir.node.reload;
 
 import io.weir.config.ConfigFile;
+import io.weir.engine.Scheduler;
 import io.weir.linux.FileChanges;
 import io.weir.linux.FileChanges.DirectoryEntry;
 import java.io.IOException;
@@ -21,12 +22,12 @@ public final class ConfigWatch implements AutoCloseable {
     private final Path file;
     private final Runnable changed;
     private final FileChanges changes = new FileChanges();
-    private final Thread thread =
-            Thread.ofPlatform().name("weir-watch").daemon().unstarted(this::follow);
+    private final Scheduler scheduler = new Scheduler();
 
     // Owned by the thread once it runs.
     private PathResolution path;
     private Optional<ByteBuffer> last;
+    private boolean mustReadAgain;
 
     /** @param changed is called after each change; must not block */
     public ConfigWatch(Path file, Runnable changed) {
@@ -40,7 +41,7 @@ public final class ConfigWatch implements AutoCloseable {
     public ConfigWatch start() {
         watchPath();
         last = content();
-        thread.start();
+        scheduler.loop("watch", this::awaitChange);
         return this;
     }
 
@@ -52,19 +53,11 @@ public final class ConfigWatch implements AutoCloseable {
         } while (!PathResolution.of(file).equals(path));
     }
 
-    private void follow() {
-        try {
-            boolean mustReadAgain = false;
-            Optional<Set<DirectoryEntry>> next = changes.await(mustReadAgain);
-            while (next.isPresent()) {
-                if (mustReadAgain || path.isAffectedBy(next.get())) {
-                    watchPath();
-                    mustReadAgain = !checkContent();
-                }
-                next = changes.await(mustReadAgain);
-            }
-        } finally {
-            changes.release();
+    private void awaitChange() {
+        Optional<Set<DirectoryEntry>> entries = changes.await(mustReadAgain);
+        if (entries.isPresent() && (mustReadAgain || path.isAffectedBy(entries.get()))) {
+            watchPath();
+            mustReadAgain = !checkContent();
         }
     }
 
@@ -103,10 +96,7 @@ public final class ConfigWatch implements AutoCloseable {
     @Override
     public void close() {
         changes.close();
-        try {
-            thread.join();
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        scheduler.close();
+        changes.release();
     }
 }

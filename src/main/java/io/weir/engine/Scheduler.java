@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.engine;
+
+import io.weir.model.LogPause;
+import io.weir.model.Subscription;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs background tasks until it is closed. A task that throws an exception is logged and runs again.
+ *
+ * <p>Each task has its own platform thread, so a blocked task delays no other task. The thread inherits the network
+ * namespace of the thread that adds the task, which a pooled or virtual thread would not.
+ */
+public final class Scheduler implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Scheduler.class);
+
+    /** Keeps a failing loop from using a whole processor. */
+    private static final Duration RETRY_DELAY = Duration.ofMillis(100);
+
+    /** One run of a task. */
+    public interface Task {
+        void run() throws InterruptedException;
+    }
+
+    private record Job(ScheduledExecutorService thread, Future<?> runs, boolean isInterruptible) {}
+
+    private final List<Job> jobs = new ArrayList<>();
+
+    /** Runs a task now, and again {@code delay} after each run. It is never interrupted, so it may write files. */
+    public Scheduler every(String name, Duration delay, Runnable task) {
+        return add(name, delay, task::run, false);
+    }
+
+    /** Repeats a task that waits for its own input. {@link #close} interrupts it. */
+    public Scheduler loop(String name, Task task) {
+        return add(name, Duration.ofNanos(1), task, true);
+    }
+
+    /** Passes each event of a subscription to a consumer. */
+    public <E> Scheduler consume(String name, Subscription<E> events, Consumer<E> consumer) {
+        return loop(name, () -> events.next(Duration.ofMinutes(1)).ifPresent(consumer));
+    }
+
+    private synchronized Scheduler add(String name, Duration delay, Task task, boolean isInterruptible) {
+        ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
+                Thread.ofPlatform().name("weir-" + name).daemon().factory());
+        LogPause failures = new LogPause(Duration.ofMinutes(1), System::nanoTime);
+        Future<?> runs = thread.scheduleWithFixedDelay(
+                () -> run(name, task, failures), 0, delay.toNanos(), TimeUnit.NANOSECONDS);
+        jobs.add(new Job(thread, runs, isInterruptible));
+        return this;
+    }
+
+    private static void run(String name, Task task, LogPause failures) {
+        try {
+            try {
+                task.run();
+            } catch (RuntimeException failed) {
+                failures.write(more -> LOG.warn("background task {} failed and is retried: {}{}", name, failed, more));
+                Thread.sleep(RETRY_DELAY);
+            }
+        } catch (InterruptedException closed) {
+            Thread.currentThread().interrupt();
+        } catch (Error fatal) { // the executor would end the task silently
+            LOG.error("background task {} has stopped", name, fatal);
+            throw fatal;
+        }
+    }
+
+    /** Stops all tasks and waits for those that are running, so that the caller can close what they use. */
+    @Override
+    public synchronized void close() {
+        jobs.forEach(job -> job.runs().cancel(job.isInterruptible()));
+        jobs.forEach(job -> job.thread().close());
+        jobs.clear();
+    }
+}

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.model.Feed;
+import java.time.Duration;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(30)
+class SchedulerTest {
+
+    private static final Duration SHORT = Duration.ofMillis(1);
+
+    private final Scheduler scheduler = new Scheduler();
+    private final Semaphore runs = new Semaphore(0);
+
+    @AfterEach
+    void close() {
+        scheduler.close();
+    }
+
+    @Test
+    void a_blocked_task_does_not_delay_other_tasks() throws InterruptedException {
+        scheduler.loop("blocked", new CountDownLatch(1)::await).every("other", SHORT, runs::release);
+
+        runs.acquire(3);
+    }
+
+    @Test
+    void a_task_that_throws_runs_again() throws InterruptedException {
+        scheduler.every("failing", SHORT, () -> {
+            runs.release();
+            throw new IllegalStateException("expected by the test");
+        });
+
+        runs.acquire(3);
+    }
+
+    @Test
+    void a_consumer_gets_the_events_in_order() throws InterruptedException {
+        Feed<String> feed = new Feed<>();
+        BlockingQueue<String> received = new LinkedBlockingQueue<>();
+        scheduler.consume("events", feed.subscribe(2), received::add);
+
+        feed.tell("first");
+        feed.tell("second");
+
+        assertThat(received.take() + " " + received.take()).isEqualTo("first second");
+    }
+
+    @Test
+    void close_waits_for_a_running_periodic_task_without_interrupting_it() throws InterruptedException {
+        CompletableFuture<Boolean> mayEnd = new CompletableFuture<>();
+        AtomicBoolean endedUninterrupted = new AtomicBoolean();
+        scheduler.every("slow", SHORT, () -> {
+            runs.release();
+            endedUninterrupted.set(mayEnd.join() && !Thread.currentThread().isInterrupted());
+        });
+        runs.acquire();
+
+        Thread closing = Thread.ofPlatform().start(scheduler::close);
+        boolean returnedEarly = closing.join(Duration.ofMillis(200));
+        mayEnd.complete(true);
+        closing.join();
+
+        assertThat(returnedEarly).isFalse();
+        assertThat(endedUninterrupted).isTrue();
+        assertThat(runs.availablePermits()).as("runs after close").isZero();
+    }
+
+    @Test
+    void close_interrupts_a_waiting_loop_and_waits_for_its_end() throws InterruptedException {
+        AtomicBoolean ended = new AtomicBoolean();
+        scheduler.loop("waiting", () -> {
+            try {
+                runs.release();
+                new CountDownLatch(1).await();
+            } finally {
+                ended.set(true);
+            }
+        });
+        runs.acquire();
+
+        scheduler.close();
+
+        assertThat(ended).isTrue();
+    }
+
+    /** A new platform thread inherits the network namespace from the same parent as its inheritable thread-locals. */
+    @Test
+    void a_task_runs_on_a_platform_thread_that_is_a_child_of_the_thread_that_added_it() {
+        InheritableThreadLocal<String> parent = new InheritableThreadLocal<>();
+        CompletableFuture<String> seen = new CompletableFuture<>();
+        scheduler.every("earlier", SHORT, () -> {});
+
+        Thread.ofPlatform().start(() -> {
+            parent.set("adder");
+            scheduler.every(
+                    "child", SHORT, () -> seen.complete(Thread.currentThread().isVirtual() ? "virtual" : parent.get()));
+        });
+
+        assertThat(seen.join()).isEqualTo("adder");
+    }
+}
