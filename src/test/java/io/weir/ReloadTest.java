@@ -94,7 +94,7 @@ class ReloadTest extends ReloadFixture {
 
         try (var taken = new java.net.ServerSocket(0, 1, java.net.InetAddress.getLoopbackAddress())) {
             write(WEB, ":udp-timeout-sec 20 :metrics {:enabled true :port " + taken.getLocalPort() + "}");
-            assertThatThrownBy(this::reload).hasMessageContaining("cannot be listened for");
+            assertThatThrownBy(this::reload).hasMessageContaining("the metrics server cannot listen");
         }
         assertThat(read("http://127.0.0.1:" + first + "/m")).contains("lb_up 1\n");
         assertThat(snapshot().settings().orElseThrow().timeouts().udp()).hasSeconds(60);

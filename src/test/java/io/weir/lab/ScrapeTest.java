@@ -141,7 +141,7 @@ class ScrapeTest {
         assertThat(end.status()).isEqualTo(1);
         assertThat(end.errors())
                 .contains(
-                        "weir: the metrics cannot be listened for on 127.0.0.1:9090: Address already in use; set another"
+                        "weir: the metrics server cannot listen on 127.0.0.1:9090: Address already in use; set another"
                                 + " :port or :bind under :metrics");
         assertThat(weir.pins()).doesNotExist();
         other.kill();

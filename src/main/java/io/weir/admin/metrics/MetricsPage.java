@@ -1,5 +1,6 @@
 package io.weir.admin.metrics;
 
+import io.weir.admin.HttpListener;
 import io.weir.admin.metrics.Metrics.Format;
 import io.weir.model.Heap;
 import io.weir.model.HeapShare;
@@ -26,7 +27,7 @@ import org.slf4j.LoggerFactory;
 final class MetricsPage extends Handler.Abstract {
 
     private static final Logger LOG = LoggerFactory.getLogger(MetricsPage.class);
-    private static final String PLAIN = "text/plain; charset=utf-8";
+    
 
     /** As long as Prometheus waits by default. */
     private static final Duration PATIENCE = Duration.ofSeconds(10);
@@ -45,22 +46,22 @@ final class MetricsPage extends Handler.Abstract {
 
     @Override
     public boolean handle(Request request, Response response, Callback callback) {
-        boolean head = HttpMethod.HEAD.is(request.getMethod());
+        
         if (!request.getHttpURI().getCanonicalPath().equals(path)) {
-            write(response, HttpStatus.NOT_FOUND_404, PLAIN, "the metrics are at " + path + "\n", head, callback);
-        } else if (!head && !HttpMethod.GET.is(request.getMethod())) {
+            write(response, HttpStatus.NOT_FOUND_404, "the metrics are at " + path, callback);
+        } else if (!HttpMethod.HEAD.is(request.getMethod()) && !HttpMethod.GET.is(request.getMethod())) {
             response.getHeaders().put(HttpHeader.ALLOW, "GET, HEAD");
-            write(response, HttpStatus.METHOD_NOT_ALLOWED_405, PLAIN, "only GET and HEAD\n", false, callback);
+            write(response, HttpStatus.METHOD_NOT_ALLOWED_405, "only GET and HEAD", callback);
         } else {
             Format format = Format.of(request.getHeaders().get(HttpHeader.ACCEPT));
             try {
                 Reading reading = read(System.nanoTime() + PATIENCE.toNanos());
                 try (HeapShare.Lease _ = reading.lease()) {
-                    send(reading.families(), format, response, head, callback);
+                    send(reading.families(), format, response, callback);
                 }
             } catch (RuntimeException failed) {
                 LOG.warn("the metrics cannot be read: {}", failed.toString());
-                write(response, HttpStatus.SERVICE_UNAVAILABLE_503, PLAIN, failed.getMessage() + "\n", head, callback);
+                write(response, HttpStatus.SERVICE_UNAVAILABLE_503, String.valueOf(failed.getMessage()), callback);
             }
         }
         return true;
@@ -82,13 +83,13 @@ final class MetricsPage extends Handler.Abstract {
     }
 
     private static void send(
-            List<MetricFamily> families, Format format, Response response, boolean head, Callback callback) {
+            List<MetricFamily> families, Format format, Response response, Callback callback) {
         try {
             byte[] last = MetricsText.write(families, format, part -> sendPart(part, format, response));
             if (response.isCommitted()) {
                 response.write(true, ByteBuffer.wrap(last), callback);
             } else {
-                write(response, HttpStatus.OK_200, format.contentType(), last, head, callback);
+                HttpListener.sendAndClose(response, HttpStatus.OK_200, format.contentType(), last, callback);
             }
         } catch (UncheckedIOException gone) {
             callback.failed(gone.getCause());
@@ -111,27 +112,13 @@ final class MetricsPage extends Handler.Abstract {
         }
     }
 
-    /** Answers requests that Jetty refuses as malformed. Jetty's own error page would name Jetty. */
-    static boolean refused(Request request, Response response, Callback callback) {
-        write(response, response.getStatus(), PLAIN, "the request is no good HTTP\n", false, callback);
+    static boolean malformed(Request request, Response response, Callback callback) {
+        write(response, response.getStatus(), "malformed HTTP request", callback);
         return true;
     }
 
-    private static void write(
-            Response response, int status, String contentType, String text, boolean head, Callback callback) {
-        write(response, status, contentType, text.getBytes(StandardCharsets.UTF_8), head, callback);
-    }
-
-    private static void write(
-            Response response, int status, String contentType, byte[] text, boolean head, Callback callback) {
-        ByteBuffer body = ByteBuffer.wrap(text);
-        response.setStatus(status);
-        response.getHeaders().put(HttpHeader.CONTENT_TYPE, contentType);
-        response.getHeaders().put(HttpHeader.CONTENT_LENGTH, body.remaining());
-        response.getHeaders()
-                .put(
-                        HttpHeader.CONNECTION,
-                        "close"); // Jetty closes the connection, but does not send this header by itself
-        response.write(true, head ? ByteBuffer.allocate(0) : body, callback);
+    private static void write(Response response, int status, String line, Callback callback) {
+        byte[] body = (line + "\n").getBytes(StandardCharsets.UTF_8);
+        HttpListener.sendAndClose(response, status, "text/plain; charset=utf-8", body, callback);
     }
 }

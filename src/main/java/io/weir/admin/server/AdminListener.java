@@ -1,5 +1,6 @@
 package io.weir.admin.server;
 
+import io.weir.admin.HttpListener;
 import io.javalin.Javalin;
 import io.javalin.compression.CompressionStrategy;
 import io.javalin.config.JavalinConfig;
@@ -7,18 +8,12 @@ import io.weir.admin.HttpError;
 import io.weir.admin.routes.Request;
 import io.weir.admin.views.ApiJson;
 import io.weir.model.AdminApi;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executors;
 import javax.net.ssl.SSLContext;
 import org.eclipse.jetty.http.UriCompliance;
-import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.HttpConfiguration;
-import org.eclipse.jetty.server.HttpConnectionFactory;
-import org.eclipse.jetty.server.NetworkConnectionLimit;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.server.SecureRequestCustomizer;
 import org.eclipse.jetty.server.Server;
@@ -34,24 +29,24 @@ final class AdminListener {
     private static final int THREADS = 6;
 
     private static final int CONNECTIONS = 256;
-    private static final int HEADER_BYTES = 8 << 10;
+    
 
     /** The kernel's send buffer. It is small, so that an event reader that stops reading is noticed soon. */
     private static final int SEND_BUFFER = 64 << 10;
 
     private static final Duration IDLE = Duration.ofSeconds(30);
-    private static final Duration STOP = Duration.ofMillis(500);
+    
 
     /** The idle timeout when all connections are in use. */
     private static final Duration IDLE_IN_A_CROWD = Duration.ofSeconds(1);
 
-    private final AdminApi settings;
+    private final HttpListener listener;
     private final Optional<SslContextFactory.Server> tls;
     private volatile int port;
 
     /** @throws IllegalStateException if a TLS file is invalid */
     AdminListener(AdminApi settings) {
-        this.settings = settings;
+        this.listener = new HttpListener("the admin API", ":admin-api", settings.bind(), settings.port());
         this.tls = settings.tls().map(files -> {
             SslContextFactory.Server factory = new SslContextFactory.Server();
             factory.setSslContext(TlsFiles.context(files));
@@ -66,9 +61,8 @@ final class AdminListener {
         config.startup.startupWatcherEnabled = false;
         config.http.compressionStrategy = CompressionStrategy.NONE;
         config.http.maxRequestSize = Request.MAX_BODY;
-        QueuedThreadPool threads = new QueuedThreadPool(THREADS, 1, (int) IDLE.toMillis());
-        threads.setName("weir-admin");
-        threads.setDaemon(true);
+        QueuedThreadPool threads = HttpListener.threadPool("weir-admin", THREADS);
+threads.setIdleTimeout((int) IDLE.toMillis());
         // Not virtual threads: health checks run on those, and a long answer and thousands of checks would wait for
         // each other.
         threads.setVirtualThreadsExecutor(Executors.newCachedThreadPool(
@@ -77,19 +71,13 @@ final class AdminListener {
         config.jetty.addConnector(this::connector);
         config.jetty.modifyServletContextHandler(
                 context -> context.getServletHandler().setDecodeAmbiguousURIs(true));
-        config.jetty.modifyServer(server -> {
-            server.setStopTimeout(STOP.toMillis());
-            server.setErrorHandler(AdminListener::error);
-            NetworkConnectionLimit limit = new NetworkConnectionLimit(CONNECTIONS, server);
-            limit.setEndPointIdleTimeout(IDLE_IN_A_CROWD.toMillis());
-            server.addBean(limit);
-        });
+        config.jetty.modifyServer(server -> HttpListener.configure(server, CONNECTIONS, AdminListener::error).setEndPointIdleTimeout(IDLE_IN_A_CROWD.toMillis()));
     }
 
     private ServerConnector connector(Server server, HttpConfiguration http) {
-        http.setSendServerVersion(false);
+        
         http.setSendDateHeader(true);
-        http.setRequestHeaderSize(HEADER_BYTES);
+        
         if (tls.isPresent()) {
             // Do not let Jetty answer 400 if the certificate does not match the requested name: the client checks that.
             http.addCustomizer(new SecureRequestCustomizer(false));
@@ -101,30 +89,18 @@ final class AdminListener {
                 UriCompliance.Violation.AMBIGUOUS_PATH_SEPARATOR,
                 UriCompliance.Violation.AMBIGUOUS_PATH_ENCODING,
                 UriCompliance.Violation.ILLEGAL_PATH_CHARACTERS));
-        HttpConnectionFactory plain = new HttpConnectionFactory(http);
-        ServerConnector connector = tls.map(factory -> new ServerConnector(server, factory, plain))
-                .orElseGet(() -> new ServerConnector(server, 1, 1, plain));
-        connector.setHost(settings.bind().toString());
-        connector.setPort(settings.port());
+        ServerConnector connector = listener.connector(server, http, tls, IDLE);
         connector.setAcceptedSendBufferSize(SEND_BUFFER);
-        connector.setIdleTimeout(IDLE.toMillis());
+        
         return connector;
     }
 
     /** Errors that Jetty reports before a route is called, in the format of the API and without Jetty's name. */
     private static boolean error(org.eclipse.jetty.server.Request request, Response response, Callback callback) {
         int status = response.getStatus();
-        HttpError refusal = new HttpError(
-                status,
-                "http-" + status,
-                "the request is no good HTTP; in a path, a % is written as %25 and a blank as %20",
-                List.of(),
-                Map.of());
-        response.getHeaders().put("Content-Type", "application/json");
-        response.getHeaders()
-                .put("Connection", "close"); // Jetty closes the connection, but does not send this header itself
-        Content.Sink.write(response, true, new String(ApiJson.bytes(refusal.view()), StandardCharsets.UTF_8), callback);
-        return true;
+        HttpError refusal = new HttpError(status, "http-" + status, "malformed HTTP request; in a path, write % as %25 and a space as %20");
+HttpListener.sendAndClose(response, status, "application/json", ApiJson.bytes(refusal.view()), callback);
+return true;
     }
 
     /** @throws IllegalStateException if the address cannot be bound */
@@ -134,24 +110,12 @@ final class AdminListener {
             port = server.port();
         } catch (RuntimeException refused) {
             server.stop();
-            throw new IllegalStateException(
-                    "the admin API cannot listen on " + settings.bind().beforePort() + ":" + settings.port() + ": "
-                            + reason(refused) + "; set another :port or :bind under :admin-api",
-                    refused);
-        }
-    }
-
-    /** The system's message. */
-    private static String reason(Throwable refused) {
-        Throwable cause = refused;
-        while (cause.getCause() != null) {
-            cause = cause.getCause();
-        }
-        return String.valueOf(cause.getMessage());
-    }
+            throw listener.startFailure(refused);
+}
+}
 
     String url() {
-        return (tls.isPresent() ? "https://" : "http://") + settings.bind().beforePort() + ":" + port;
+        return (tls.isPresent() ? "https://" : "http://") + listener.bind().beforePort() + ":" + port;
     }
 
     /** Uses another certificate for new connections. */

@@ -51,7 +51,7 @@ class MetricsServerTest {
                 List::of,
                 Cluster.NONE::status,
                 "1");
-        return MetricsServer.start(
+        return new MetricsServer(
                 new ControlPlane.Metrics(true, IpAddress.parse("127.0.0.1"), port, "/metrics"), metrics, patience);
     }
 
@@ -175,7 +175,7 @@ class MetricsServerTest {
         int port = URI.create(server.url()).getPort();
         assertThatThrownBy(() -> start(port, Duration.ofSeconds(60)))
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessage("the metrics cannot be listened for on 127.0.0.1:" + port
+                .hasMessage("the metrics server cannot listen on 127.0.0.1:" + port
                         + ": Address already in use; set another :port or :bind under :metrics");
     }
 }

@@ -1,0 +1,83 @@
+package io.weir.admin;
+
+import org.eclipse.jetty.server.HttpConfiguration;
+import java.time.Duration;
+import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.server.NetworkConnectionLimit;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.server.HttpConnectionFactory;
+import io.weir.model.IpAddress;
+import java.util.Optional;
+import java.nio.ByteBuffer;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.server.Request;
+
+/**
+ * The Jetty setup that the admin API and the metrics server share.
+ *
+ * @param name the listener's name in error messages
+ * @param configKey the configuration key that sets its address and port
+ */
+public record HttpListener(String name, String configKey, IpAddress bind, int port) {
+
+    private static final int MAX_HEADER_BYTES = 8 << 10;
+    private static final Duration STOP_TIMEOUT = Duration.ofMillis(500);
+
+    public static QueuedThreadPool threadPool(String name, int maxThreads) {
+        QueuedThreadPool threads = new QueuedThreadPool(maxThreads, 1);
+        threads.setName(name);
+        threads.setDaemon(true);
+        return threads;
+    }
+
+    /**
+     * Sets the server's stop timeout, error handler and connection limit.
+     *
+     * @param errors answers malformed requests in place of Jetty's error page, which would reveal the server software
+     */
+    public static NetworkConnectionLimit configure(Server server, int maxConnections, Request.Handler errors) {
+        server.setStopTimeout(STOP_TIMEOUT.toMillis());
+        server.setErrorHandler(errors);
+        NetworkConnectionLimit limit = new NetworkConnectionLimit(maxConnections, server);
+        server.addBean(limit);
+        return limit;
+    }
+
+    public ServerConnector connector(Server server, HttpConfiguration http, Optional<SslContextFactory.Server> tls, Duration idleTimeout) {
+        http.setSendServerVersion(false);
+        http.setRequestHeaderSize(MAX_HEADER_BYTES);
+        HttpConnectionFactory plain = new HttpConnectionFactory(http);
+        ServerConnector connector = tls.map(factory -> new ServerConnector(server, factory, plain))
+                .orElseGet(() -> new ServerConnector(server, 1, 1, plain));
+        connector.setHost(bind.toString());
+        connector.setPort(port);
+        connector.setIdleTimeout(idleTimeout.toMillis());
+        return connector;
+    }
+
+    /** The error for a failed start. It quotes the root cause, which comes from the operating system. */
+    public IllegalStateException startFailure(Exception failure) {
+        Throwable cause = failure;
+        while (cause.getCause() != null) {
+            cause = cause.getCause();
+        }
+        return new IllegalStateException(
+                name + " cannot listen on " + bind.beforePort() + ":" + port + ": " + cause.getMessage()
+                        + "; set another :port or :bind under " + configKey,
+                failure);
+    }
+
+    /** Sends a complete response as the last one on its connection. */
+    public static void sendAndClose(Response response, int status, String type, byte[] body, Callback callback) {
+        response.setStatus(status);
+        response.getHeaders().put(HttpHeader.CONTENT_TYPE, type);
+        response.getHeaders().put(HttpHeader.CONTENT_LENGTH, body.length);
+        // Jetty closes the connection, but does not send this header itself.
+        response.getHeaders().put(HttpHeader.CONNECTION, "close");
+        response.write(true, ByteBuffer.wrap(body), callback);
+    }
+}
