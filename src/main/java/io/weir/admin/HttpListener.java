@@ -1,20 +1,20 @@
 package io.weir.admin;
 
-import org.eclipse.jetty.server.HttpConfiguration;
+import io.weir.model.IpAddress;
+import java.nio.ByteBuffer;
 import java.time.Duration;
-import org.eclipse.jetty.util.Callback;
-import org.eclipse.jetty.util.ssl.SslContextFactory;
-import org.eclipse.jetty.server.Response;
+import java.util.Optional;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.NetworkConnectionLimit;
-import org.eclipse.jetty.util.thread.QueuedThreadPool;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
-import org.eclipse.jetty.server.HttpConnectionFactory;
-import io.weir.model.IpAddress;
-import java.util.Optional;
-import java.nio.ByteBuffer;
-import org.eclipse.jetty.http.HttpHeader;
-import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
 
 /**
  * The Jetty setup that the admin API and the metrics server share.
@@ -47,7 +47,8 @@ public record HttpListener(String name, String configKey, IpAddress bind, int po
         return limit;
     }
 
-    public ServerConnector connector(Server server, HttpConfiguration http, Optional<SslContextFactory.Server> tls, Duration idleTimeout) {
+    public ServerConnector connector(
+            Server server, HttpConfiguration http, Optional<SslContextFactory.Server> tls, Duration idleTimeout) {
         http.setSendServerVersion(false);
         http.setRequestHeaderSize(MAX_HEADER_BYTES);
         HttpConnectionFactory plain = new HttpConnectionFactory(http);

@@ -1,79 +1,77 @@
 package io.weir.admin.metrics;
 
+import io.prometheus.client.Collector.Type;
+import io.weir.admin.metrics.MetricFamily.Page;
 import io.weir.api.ClusterNode;
 import io.weir.api.ClusterStatus;
 import io.weir.flow.ReplicationStatus;
-import java.util.EnumMap;
-import java.util.List;
+import io.weir.model.BgpStatus;
 import java.util.Locale;
-import java.util.Map;
-import java.util.function.Supplier;
 
-/** The metrics of the cluster. Without a cluster, only {@code lb_cluster_up} has a value, which is 0. */
+/** Metrics of the cluster and of BGP. */
 final class ClusterMetrics {
 
-    private final Supplier<ClusterStatus> cluster;
+    private ClusterMetrics() {}
 
-    ClusterMetrics(Supplier<ClusterStatus> cluster) {
-        this.cluster = cluster;
-    }
-
-    List<MetricFamily> all() {
-        ClusterStatus status = cluster.get();
-        boolean isEnabled = status.state() != ClusterStatus.State.DISABLED;
-        MetricFamily up = MetricFamily.gauge("lb_cluster_up", "Whether the node takes part in a cluster (1=yes).");
-        up.add(status.state() == ClusterStatus.State.RUNNING);
-        MetricFamily nodes = MetricFamily.untyped(
-                "lb_cluster_nodes_total", "Nodes of the cluster by state, this one included.", "state");
-        MetricFamily shadows =
-                MetricFamily.gauge("lb_cluster_conntrack_sync", "Connections of peers that are held ready here.");
-        MetricFamily inSync = MetricFamily.gauge(
-                "lb_cluster_in_sync", "Whether facts and connections of all living peers are known here (1=yes).");
-        MetricFamily lag = MetricFamily.gauge(
-                "lb_sync_lag_seconds",
-                "From an event of the data path until a peer holds it, over the last minute.",
-                "percentile");
-        MetricFamily unprotected = MetricFamily.gauge(
-                "lb_unprotected_connections", "Connections of this node that no living peer has acknowledged yet.");
-        MetricFamily promoted = MetricFamily.counter(
-                "lb_promoted_connections_total", "Connections of peers that were taken over at a packet.");
-        MetricFamily refused = MetricFamily.counter(
-                "lb_cluster_refused_total",
-                "Connections and frames of peers that were not taken, by reason.",
-                "reason");
-        MetricFamily dropped = MetricFamily.counter(
+    /** Without a cluster, only {@code lb_cluster_up} has a sample, which is 0. */
+    static void addTo(Page page, ClusterStatus status) {
+        page.gauge("lb_cluster_up", "Whether the node is a member of a cluster (1=yes).")
+                .add(status.state() == ClusterStatus.State.RUNNING);
+        // This gauge is untyped because Prometheus reserves the suffix _total for counters.
+        MetricFamily nodes = page.add(
+                "lb_cluster_nodes_total", Type.UNKNOWN, "Cluster nodes by state, including this node.", "state");
+        MetricFamily shadows = page.gauge("lb_cluster_conntrack_sync", "Connections replicated from peers.");
+        MetricFamily inSync =
+                page.gauge("lb_cluster_in_sync", "Whether this node is synchronized with all live peers (1=yes).");
+        MetricFamily lag =
+                page.gauge("lb_sync_lag_seconds", "Connection replication delay over the last minute.", "percentile");
+        MetricFamily unprotected = page.gauge(
+                "lb_unprotected_connections", "Connections of this node that no live peer has acknowledged yet.");
+        MetricFamily promoted = page.counter("lb_promoted_connections_total", "Connections taken over from peers.");
+        MetricFamily refused =
+                page.counter("lb_cluster_refused_total", "Refused peer connections and frames, by reason.", "reason");
+        MetricFamily dropped = page.counter(
                 "lb_cluster_dropped_frames_total",
-                "Frames of peers that were taken and could not be used, by what they are about and reason.",
+                "Unusable frames received from peers, by subject and reason.",
                 "about",
                 "reason");
-        MetricFamily gossipLost = MetricFamily.counter(
-                "lb_cluster_gossip_lost_total", "Gossip of peers that came faster than this node worked on it.");
-        if (isEnabled) {
-            ReplicationStatus flows = status.flows();
-            count(status)
-                    .forEach((state, count) -> nodes.add(count, state.name().toLowerCase(Locale.ROOT)));
-            shadows.add(flows.shadows());
-            inSync.add(status.isInSync());
-            lag.add(MetricFamily.seconds(flows.lagMedian()), "50");
-            lag.add(MetricFamily.seconds(flows.lag99()), "99");
-            unprotected.add(flows.unprotected());
-            promoted.add(status.promoted());
-            dropped.add(status.facts().counts().malformed(), "facts", "malformed");
-            dropped.add(status.facts().counts().otherVersion(), "facts", "other_version");
-            dropped.add(flows.malformed(), "flows", "malformed");
-            dropped.add(flows.otherVersion(), "flows", "other_version");
-            gossipLost.add(status.facts().counts().gossipLost());
-            status.refused().forEach((reason, count) -> refused.add(count, reason));
+        MetricFamily gossipLost =
+                page.counter("lb_cluster_gossip_lost_total", "Gossip messages dropped because they arrived too fast.");
+        if (status.state() == ClusterStatus.State.DISABLED) {
+            return;
         }
-        return List.of(up, nodes, shadows, inSync, lag, unprotected, promoted, refused, dropped, gossipLost);
+        for (ClusterNode.State state : ClusterNode.State.values()) {
+            long count = status.nodes().stream()
+                    .filter(node -> node.state() == state)
+                    .count();
+            nodes.add(count, state.name().toLowerCase(Locale.ROOT));
+        }
+        ReplicationStatus flows = status.flows();
+        shadows.add(flows.shadows());
+        inSync.add(status.isInSync());
+        lag.add(MetricFamily.seconds(flows.lagMedian()), "50");
+        lag.add(MetricFamily.seconds(flows.lag99()), "99");
+        unprotected.add(flows.unprotected());
+        promoted.add(status.promoted());
+        dropped.add(status.facts().counts().malformed(), "facts", "malformed");
+        dropped.add(status.facts().counts().otherVersion(), "facts", "other_version");
+        dropped.add(flows.malformed(), "flows", "malformed");
+        dropped.add(flows.otherVersion(), "flows", "other_version");
+        gossipLost.add(status.facts().counts().gossipLost());
+        status.refused().forEach((reason, count) -> refused.add(count, reason));
     }
 
-    private static Map<ClusterNode.State, Integer> count(ClusterStatus status) {
-        Map<ClusterNode.State, Integer> counts = new EnumMap<>(ClusterNode.State.class);
-        for (ClusterNode.State state : ClusterNode.State.values()) {
-            counts.put(state, 0);
+    static void addTo(Page page, BgpStatus status) {
+        MetricFamily announced = page.gauge("lb_vip_announced", "1 while Weir asks BIRD to announce the VIP.", "vip");
+        MetricFamily up =
+                page.gauge("lb_bgp_session_up", "1 while the BGP session is established.", "session", "neighbor");
+        MetricFamily exported =
+                page.gauge("lb_bgp_exported_routes", "VIPs exported to the neighbor.", "session", "neighbor");
+        status.vips()
+                .forEach(vip -> announced.add(vip.isAnnounced(), vip.address().toString()));
+        for (BgpStatus.Session session : status.sessions()) {
+            up.add(session.established(), session.name(), session.neighbor());
+            exported.add(session.exported().size(), session.name(), session.neighbor());
         }
-        status.nodes().forEach(node -> counts.merge(node.state(), 1, Integer::sum));
-        return counts;
     }
 }

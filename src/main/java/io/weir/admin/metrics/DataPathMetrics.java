@@ -1,35 +1,114 @@
 package io.weir.admin.metrics;
 
+import io.weir.admin.metrics.MetricFamily.Page;
+import io.weir.engine.Snapshot;
+import io.weir.model.Endpoint;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyTarget;
 import io.weir.stats.DataPathCounts;
+import io.weir.stats.DataPathCounts.Place;
+import io.weir.stats.FailureCount;
+import io.weir.stats.HelloOutcome;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 
-/** The metrics of the data path: packets by reason, and how full its tables are. */
+/** Metrics of the data path: verdicts, tables, TLS hellos, source ports and failed connections. */
 final class DataPathMetrics {
 
+    private static final List<HelloOutcome> OUTCOMES = List.of(HelloOutcome.values());
+
     private final DataPathCounts counts;
+    private final MonotonicCounts<String, Integer> hellos = new MonotonicCounts<>(OUTCOMES.size());
 
     DataPathMetrics(DataPathCounts counts) {
         this.counts = counts;
     }
 
-    List<MetricFamily> all() {
-        MetricFamily verdicts = MetricFamily.counter(
-                "lb_verdicts_total",
-                "Packets that were not plainly forwarded, by what became of them and why.",
-                "verdict",
-                "reason");
+    void addTo(Page page, Snapshot snapshot, Map<ProxyTarget, Backend> backends) {
+        MetricFamily verdicts = page.counter(
+                "lb_verdicts_total", "Packets not forwarded normally, by verdict and reason.", "verdict", "reason");
         counts.verdicts().forEach(of -> verdicts.add(of.packets(), of.verdict(), of.reason()));
-        MetricFamily entries = MetricFamily.gauge("lb_table_entries", "Entries of a table of the data path.", "table");
-        MetricFamily capacity =
-                MetricFamily.gauge("lb_table_capacity", "Entries a table of the data path has room for.", "table");
+        MetricFamily entries = page.gauge("lb_table_entries", "Entries in a data path table.", "table");
+        MetricFamily capacity = page.gauge("lb_table_capacity", "Capacity of a data path table.", "table");
         new TreeMap<>(counts.tables()).forEach((name, table) -> {
             entries.add(table.entries(), name);
             capacity.add(table.capacity(), name);
         });
-        MetricFamily lost =
-                MetricFamily.counter("lb_events_lost_total", "Connection events that found their buffer full.");
-        lost.add(counts.eventsLost());
-        return List.of(verdicts, entries, capacity, lost);
+        page.counter("lb_events_lost_total", "Connection events lost because the buffer was full.")
+                .add(counts.eventsLost());
+        addHellos(page, snapshot);
+        addSourcePorts(page, snapshot, backends);
+        addFailures(page, snapshot);
+    }
+
+    /** A proxy with SNI routes publishes every outcome from the start, so that rate() sees the first increment. */
+    private void addHellos(Page page, Snapshot snapshot) {
+        Map<Integer, Map<HelloOutcome, Long>> counted = counts.hellos();
+        Map<String, Map<Integer, long[]>> rows = new TreeMap<>();
+        for (Snapshot.ProxyStatus status : snapshot.proxies()) {
+            Map<HelloOutcome, Long> outcomes = counted.getOrDefault(status.number(), Map.of());
+            // Keep the counts after the last route is removed. Otherwise they would count twice when a route is added.
+            if (!status.proxy().sniRoutes().isEmpty() || !outcomes.isEmpty()) {
+                long[] row = OUTCOMES.stream()
+                        .mapToLong(outcome -> outcomes.getOrDefault(outcome, 0L))
+                        .toArray();
+                rows.put(status.proxy().name(), Map.of(status.number(), row));
+            }
+        }
+        MetricFamily family = page.counter(
+                "lb_tls_hellos_total",
+                "Connections to a proxy with SNI routes, by the result of reading their TLS hello.",
+                "proxy_name",
+                "outcome");
+        hellos.settle(rows).forEach((proxy, row) -> {
+            for (int i = 0; i < row.length; i++) {
+                family.add(row[i], proxy, OUTCOMES.get(i).text());
+            }
+        });
+    }
+
+    /** With source NAT, each target can use all ports of each source address, independently of other targets. */
+    private void addSourcePorts(Page page, Snapshot snapshot, Map<ProxyTarget, Backend> backends) {
+        MetricFamily used = page.gauge(
+                "lb_source_ports_used", "Source ports used by established connections to a backend.", Backend.LABELS);
+        MetricFamily limit = page.gauge(
+                "lb_source_ports_limit", "Source ports that this node can allocate for a backend.", Backend.LABELS);
+        if (snapshot.proxies().stream().noneMatch(status -> status.proxy().translatesSource())) {
+            return;
+        }
+        Map<Place, Long> ports = counts.sourcePorts();
+        long perAddress = counts.sourcePortsPerAddress();
+        backends.forEach((target, backend) -> {
+            Proxy proxy = backend.status().proxy();
+            if (proxy.translatesSource()) {
+                long addresses = proxy.sourceAddresses(snapshot.settings().orElseThrow()).stream()
+                        .filter(source ->
+                                source.family() == target.endpoint().address().family())
+                        .count();
+                used.add(ports.getOrDefault(backend.place(), 0L), backend.labels());
+                limit.add(Math.max(1, addresses) * perAddress, backend.labels());
+            }
+        });
+    }
+
+    private void addFailures(Page page, Snapshot snapshot) {
+        MetricFamily failed = page.counter(
+                "lb_failed_connections_total",
+                "Failed connection attempts, by cause. The target labels are empty if no backend was chosen.",
+                "proxy_name",
+                "target_ip",
+                "target_port",
+                "failure");
+        for (FailureCount count : FailureCount.of(counts, snapshot.proxyNames(), snapshot.targets())) {
+            failed.add(
+                    count.connections(),
+                    count.proxy(),
+                    count.target().map(Endpoint::scopedAddress).orElse(""),
+                    count.target().map(Endpoint::portText).orElse(""),
+                    count.failure().text());
+        }
+        page.counter("lb_failed_connections_omitted_total", "Failed connections counted but not listed or logged.")
+                .add(counts.failuresOmitted());
     }
 }

@@ -1,5 +1,7 @@
 package io.weir.admin.metrics;
 
+import io.prometheus.client.Collector.Type;
+import io.weir.admin.metrics.MetricFamily.Page;
 import io.weir.engine.CircuitStatus;
 import io.weir.engine.CircuitStatus.State;
 import io.weir.engine.Conditions;
@@ -8,31 +10,34 @@ import io.weir.model.CircuitBreaker;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.HealthTrack.Status;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** The metrics of health, health checks and circuit breakers, for each target of a proxy. */
-final class HealthMetrics {
+record HealthMetrics(CheckLatencies latencies) {
 
-    private static final String[] LABELS = {"proxy_name", "target_ip", "target_port"};
-
-    private final CheckLatencies latencies;
-
-    HealthMetrics(CheckLatencies latencies) {
-        this.latencies = latencies;
-    }
-
-    List<MetricFamily> of(Snapshot snapshot, Backends backends) {
-        MetricFamily health = MetricFamily.gauge(
+    void addTo(Page page, Snapshot snapshot, Map<ProxyTarget, Backend> backends) {
+        MetricFamily health = page.gauge(
                 "lb_backend_health",
                 "Backend health status (1=healthy or without checks, 0=unhealthy or not checked yet).",
-                LABELS);
-        MetricFamily state = MetricFamily.gauge(
-                "lb_circuit_breaker_state", "Circuit breaker state (0=closed, 1=half-open, 2=open).", LABELS);
-        MetricFamily rate = MetricFamily.gauge(
+                Backend.LABELS);
+        MetricFamily checks = page.add(
+                "lb_health_check_latency_seconds",
+                Type.HISTOGRAM,
+                "Duration of health checks, including failed checks.",
+                "proxy_name",
+                "target_id");
+        latencies
+                .of(backends.keySet())
+                .forEach((target, times) ->
+                        checks.add(times, target.proxy(), target.endpoint().toString()));
+        MetricFamily state = page.gauge(
+                "lb_circuit_breaker_state", "Circuit breaker state (0=closed, 1=half-open, 2=open).", Backend.LABELS);
+        MetricFamily rate = page.gauge(
                 "lb_circuit_breaker_error_rate",
                 "Share of a backend's connections that failed, as its circuit breaker counts them (0 to 1).",
-                LABELS);
-        backends.all().forEach((target, backend) -> {
+                Backend.LABELS);
+        backends.forEach((target, backend) -> {
             List<String> labels = backend.labels();
             health.add(isHealthy(snapshot, target) ? 1 : 0, labels);
             if (hasCircuit(snapshot, target, backend)) {
@@ -41,7 +46,6 @@ final class HealthMetrics {
                 rate.add(circuit.errorRate(), labels);
             }
         });
-        return List.of(health, checks(backends), state, rate);
     }
 
     /** A health status that the operator has forced overrides the result of the checks. */
@@ -59,7 +63,7 @@ final class HealthMetrics {
                 .orElse(!isChecked);
     }
 
-    private static boolean hasCircuit(Snapshot snapshot, ProxyTarget target, Backends.Backend backend) {
+    private static boolean hasCircuit(Snapshot snapshot, ProxyTarget target, Backend backend) {
         return snapshot.conditions().circuits().containsKey(target)
                 || backend.status()
                         .proxy()
@@ -76,18 +80,5 @@ final class HealthMetrics {
             case HALF_OPEN -> 1;
             case OPEN -> 2;
         };
-    }
-
-    private MetricFamily checks(Backends backends) {
-        MetricFamily family = MetricFamily.histogram(
-                "lb_health_check_latency_seconds",
-                "How long health checks took, passed and failed ones.",
-                "proxy_name",
-                "target_id");
-        latencies
-                .of(backends.all().keySet())
-                .forEach((target, histogram) ->
-                        family.add(histogram, target.proxy(), target.endpoint().toString()));
-        return family;
     }
 }

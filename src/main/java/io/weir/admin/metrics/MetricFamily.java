@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** A metric family: a name, a type, a help text, and samples that have the same label names. */
-final class MetricFamily {
+record MetricFamily(String name, Type type, String help, List<String> labels, List<MetricFamily.Sample> samples) {
 
     /** One sample: its label values, and a number or a histogram. */
     sealed interface Sample {
@@ -20,35 +20,31 @@ final class MetricFamily {
         record Times(List<String> labelValues, Distribution distribution) implements Sample {}
     }
 
-    private final String name;
-    private final Type type;
-    private final String help;
-    private final List<String> labels;
-    private final List<Sample> samples = new ArrayList<>();
-
-    private MetricFamily(String name, Type type, String help, List<String> labels) {
-        this.name = name;
-        this.type = type;
-        this.help = help;
-        this.labels = labels;
+    MetricFamily(String name, Type type, String help, List<String> labels) {
+        this(name, type, help, labels, new ArrayList<>());
     }
 
-    static MetricFamily gauge(String name, String help, String... labels) {
-        return new MetricFamily(name, Type.GAUGE, help, List.of(labels));
-    }
+    /** Creates families and collects them in the order of their creation. */
+    static final class Page {
+        private final List<MetricFamily> families = new ArrayList<>();
 
-    /** @param name ends in {@code _total} */
-    static MetricFamily counter(String name, String help, String... labels) {
-        return new MetricFamily(name, Type.COUNTER, help, List.of(labels));
-    }
+        MetricFamily gauge(String name, String help, String... labels) {
+            return add(name, Type.GAUGE, help, labels);
+        }
 
-    /** A gauge whose published name ends in {@code _total}. Prometheus reserves this ending for counters, so it has no type. */
-    static MetricFamily untyped(String name, String help, String... labels) {
-        return new MetricFamily(name, Type.UNKNOWN, help, List.of(labels));
-    }
+        /** @param name the family's name, which must end in {@code _total} */
+        MetricFamily counter(String name, String help, String... labels) {
+            return add(name, Type.COUNTER, help, labels);
+        }
 
-    static MetricFamily histogram(String name, String help, String... labels) {
-        return new MetricFamily(name, Type.HISTOGRAM, help, List.of(labels));
+        MetricFamily add(String name, Type type, String help, String... labels) {
+            families.add(new MetricFamily(name, type, help, List.of(labels)));
+            return families.getLast();
+        }
+
+        List<MetricFamily> families() {
+            return families;
+        }
     }
 
     void add(double value, String... labelValues) {
@@ -81,29 +77,8 @@ final class MetricFamily {
         return time.toNanos() / 1e9;
     }
 
-    /** The name in Prometheus's text format, where the name of a counter ends in {@code _total}. */
-    String name() {
-        return name;
-    }
-
-    Type type() {
-        return type;
-    }
-
-    String help() {
-        return help;
-    }
-
-    List<String> labels() {
-        return labels;
-    }
-
     /** About what its samples take of the heap. */
     long bytes() {
         return samples.size() * (type == Type.HISTOGRAM ? 600L : 150L);
-    }
-
-    List<Sample> samples() {
-        return samples;
     }
 }

@@ -6,10 +6,10 @@ import io.weir.api.ClusterStatus;
 import io.weir.engine.Snapshot;
 import io.weir.model.BgpStatus;
 import io.weir.model.Outage;
+import io.weir.model.ProxyTarget;
 import io.weir.policy.VipRole;
 import io.weir.stats.DataPathCounts;
 import io.weir.stats.Latencies;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,14 +43,10 @@ public final class Metrics {
 
     private final Supplier<Snapshot> snapshots;
     private final NodeMetrics node;
-    private final HealthMetrics conditions;
+    private final HealthMetrics health;
     private final TrafficMetrics traffic;
     private final DataPathMetrics dataPath;
-    private final HelloMetrics hellos;
-    private final DataPathCounts counts;
-    private final ClusterMetrics cluster;
-    private final Supplier<Map<String, Long>> refusedCalls;
-    private final Supplier<List<Outage.Ongoing>> outages;
+    private final Supplier<ClusterStatus> cluster;
     private volatile Supplier<BgpStatus> bgp = () -> BgpStatus.NONE;
 
     /**
@@ -77,15 +73,11 @@ public final class Metrics {
             Supplier<ClusterStatus> cluster,
             String version) {
         this.snapshots = snapshots;
-        this.node = new NodeMetrics(version, resolved, reloads, vips);
-        this.conditions = new HealthMetrics(checks);
+        this.node = new NodeMetrics(version, resolved, reloads, vips, refusedCalls, outages);
+        this.health = new HealthMetrics(checks);
         this.traffic = new TrafficMetrics(snapshots, counts, answers);
         this.dataPath = new DataPathMetrics(counts);
-        this.hellos = new HelloMetrics(counts);
-        this.counts = counts;
-        this.cluster = new ClusterMetrics(cluster);
-        this.refusedCalls = refusedCalls;
-        this.outages = outages;
+        this.cluster = cluster;
     }
 
     /** Adds the metrics of BGP. */
@@ -109,28 +101,15 @@ public final class Metrics {
      */
     synchronized List<MetricFamily> families() {
         Snapshot snapshot = snapshots.get();
-        Backends backends = Backends.of(snapshot);
-        List<MetricFamily> families = new ArrayList<>(node.of(snapshot));
-        families.addAll(traffic.of(snapshot, backends));
-        families.addAll(conditions.of(snapshot, backends));
-        families.addAll(dataPath.all());
-        families.add(hellos.of(snapshot));
-        families.addAll(SourcePortMetrics.of(snapshot, backends, counts));
-        families.addAll(FailureMetrics.of(snapshot, counts));
-        families.addAll(cluster.all());
-        families.addAll(BgpMetrics.of(bgp.get()));
-        families.add(refused());
-        families.add(OutageMetrics.of(outages.get()));
-        families.addAll(HeapMetrics.all());
-        return families;
-    }
-
-    private MetricFamily refused() {
-        MetricFamily refused = MetricFamily.counter(
-                "lb_admin_refused_total",
-                "Requests that the admin API refused because of their caller, by reason.",
-                "reason");
-        refusedCalls.get().forEach((reason, count) -> refused.add(count, reason));
-        return refused;
+        Map<ProxyTarget, Backend> backends = Backend.all(snapshot);
+        MetricFamily.Page page = new MetricFamily.Page();
+        node.addState(page, snapshot);
+        traffic.addTo(page, snapshot, backends);
+        health.addTo(page, snapshot, backends);
+        dataPath.addTo(page, snapshot, backends);
+        ClusterMetrics.addTo(page, cluster.get());
+        ClusterMetrics.addTo(page, bgp.get());
+        node.addProblemsAndHeap(page);
+        return page.families();
     }
 }

@@ -27,7 +27,6 @@ import org.slf4j.LoggerFactory;
 final class MetricsPage extends Handler.Abstract {
 
     private static final Logger LOG = LoggerFactory.getLogger(MetricsPage.class);
-    
 
     /** As long as Prometheus waits by default. */
     private static final Duration PATIENCE = Duration.ofSeconds(10);
@@ -46,7 +45,7 @@ final class MetricsPage extends Handler.Abstract {
 
     @Override
     public boolean handle(Request request, Response response, Callback callback) {
-        
+
         if (!request.getHttpURI().getCanonicalPath().equals(path)) {
             write(response, HttpStatus.NOT_FOUND_404, "the metrics are at " + path, callback);
         } else if (!HttpMethod.HEAD.is(request.getMethod()) && !HttpMethod.GET.is(request.getMethod())) {
@@ -82,8 +81,7 @@ final class MetricsPage extends Handler.Abstract {
                 "other scrapes have taken their share of the heap for " + PATIENCE.toSeconds() + " s; " + Heap.ADVICE);
     }
 
-    private static void send(
-            List<MetricFamily> families, Format format, Response response, Callback callback) {
+    private static void send(List<MetricFamily> families, Format format, Response response, Callback callback) {
         try {
             byte[] last = MetricsText.write(families, format, part -> sendPart(part, format, response));
             if (response.isCommitted()) {

@@ -1,9 +1,9 @@
 package io.weir.admin.metrics;
 
-import java.util.Optional;
 import io.weir.admin.HttpListener;
 import io.weir.model.ControlPlane;
 import java.time.Duration;
+import java.util.Optional;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.Server;
@@ -28,8 +28,6 @@ public final class MetricsServer implements AutoCloseable {
 
     /** A connection that is sent this much within its time gets the time again. */
     private static final long PROGRESS_BYTES = 8 << 20;
-
-    
 
     private final Server server;
     private final String url;
@@ -89,11 +87,11 @@ public final class MetricsServer implements AutoCloseable {
      */
     public static MetricsServer start(ControlPlane.Metrics settings, Metrics metrics) {
         return new MetricsServer(settings, metrics, Duration.ofSeconds(10));
-}
+    }
 
-public String url() {
-return url;
-}
+    public String url() {
+        return url;
+    }
 
     @Override
     public void close() {

@@ -70,10 +70,6 @@ public final class ReloadCounts {
         return counts.getOrDefault(result, 0L);
     }
 
-    synchronized boolean wasLastGood() {
-        return failure.isEmpty();
-    }
-
     synchronized double lastGoodAt() {
         return lastGoodAt;
     }

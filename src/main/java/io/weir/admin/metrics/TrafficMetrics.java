@@ -1,5 +1,7 @@
 package io.weir.admin.metrics;
 
+import io.prometheus.client.Collector.Type;
+import io.weir.admin.metrics.MetricFamily.Page;
 import io.weir.engine.Snapshot;
 import io.weir.model.Endpoint;
 import io.weir.model.ProxyTarget;
@@ -26,7 +28,7 @@ final class TrafficMetrics {
 
     private static final String[] TARGET = {"target_ip", "target_port"};
     private static final String[] DIRECTED = {"target_ip", "target_port", "direction"};
-    private static final String[] PROXY_TARGET = {"proxy_name", "target_ip", "target_port"};
+
     private static final String[] PROXY_DIRECTED = {"proxy_name", "target_ip", "target_port", "direction"};
     private static final List<String> DIRECTIONS = List.of("forward", "reverse");
 
@@ -47,7 +49,7 @@ final class TrafficMetrics {
         this.latencies = latencies;
     }
 
-    List<MetricFamily> of(Snapshot snapshot, Backends backends) {
+    void addTo(Page page, Snapshot snapshot, Map<ProxyTarget, Backend> backends) {
         Map<Integer, Traffic> traffic = counts.targets(snapshot.targets().keySet());
         Map<Place, Connections> connections = counts.connections();
         Map<Place, Traffic> byProxy = counts.trafficByProxy(snapshot.targets().keySet());
@@ -57,60 +59,74 @@ final class TrafficMetrics {
                 .filter(target -> target.getValue().equals(after.get(target.getKey())))
                 .sorted(Map.Entry.comparingByValue())
                 .forEach(target -> targets.put(target.getKey(), target.getValue()));
-        Map<Endpoint, Long> active = active(targets, traffic);
-        MetricFamily bytes = MetricFamily.counter("lb_bytes_total", "Bytes transferred, with IP headers.", DIRECTED);
-        MetricFamily packets = MetricFamily.counter("lb_packets_total", "Packets transferred.", DIRECTED);
-        volumes.settle(volumes(targets, traffic))
-                .forEach((endpoint, row) ->
-                        add(packets, bytes, row, List.of(endpoint.scopedAddress(), endpoint.portText())));
-        MetricFamily proxyBytes = MetricFamily.counter(
-                "lb_backend_bytes_total", "Bytes transferred by the proxy, with IP headers.", PROXY_DIRECTED);
-        MetricFamily proxyPackets =
-                MetricFamily.counter("lb_backend_packets_total", "Packets transferred by the proxy.", PROXY_DIRECTED);
-        proxyVolumes
-                .settle(proxyVolumes(snapshot, targets, byProxy))
-                .forEach((target, row) ->
-                        add(proxyPackets, proxyBytes, row, Backends.labels(target.proxy(), target.endpoint())));
-        return List.of(
-                activeFamily(active),
-                bytes,
-                packets,
-                proxyBytes,
-                proxyPackets,
-                perBackend(snapshot, targets, connections, backends),
-                opened(snapshot, targets, connections, backends),
-                answers(snapshot));
+        addTargetTraffic(page, targets, traffic);
+        addProxyTraffic(page, snapshot, targets, byProxy);
+        addProxyConnections(page, snapshot, targets, connections, backends);
+        MetricFamily handshakes = page.add(
+                "lb_backend_latency_seconds",
+                Type.HISTOGRAM,
+                "Time from a client's SYN to the backend's reply. Measured only while statistics are enabled.",
+                TARGET);
+        latencies.keep(new HashSet<>(snapshot.targets().values()));
+        latencies
+                .handshakes()
+                .forEach((target, times) -> handshakes.add(times, target.scopedAddress(), target.portText()));
     }
 
-    private static Map<Endpoint, Long> active(Map<Integer, Endpoint> targets, Map<Integer, Traffic> traffic) {
+    private void addTargetTraffic(Page page, Map<Integer, Endpoint> targets, Map<Integer, Traffic> traffic) {
         Map<Endpoint, Long> active = new LinkedHashMap<>();
+        Map<Endpoint, Map<Integer, long[]>> rows = new LinkedHashMap<>();
         targets.forEach((index, endpoint) -> {
             Traffic of = traffic.get(index);
             if (of != null) {
                 active.merge(endpoint, of.active(), Long::sum);
+                rows.merge(endpoint, Map.of(index, row(of)), TrafficMetrics::union);
             }
         });
-        return active;
+        MetricFamily open = page.gauge("lb_connections_active", "Open connections per backend.", TARGET);
+        active.forEach((endpoint, count) -> open.add(count, endpoint.scopedAddress(), endpoint.portText()));
+        MetricFamily bytes = page.counter("lb_bytes_total", "Bytes transferred, with IP headers.", DIRECTED);
+        MetricFamily packets = page.counter("lb_packets_total", "Packets transferred.", DIRECTED);
+        volumes.settle(rows)
+                .forEach((endpoint, row) ->
+                        add(packets, bytes, row, List.of(endpoint.scopedAddress(), endpoint.portText())));
     }
 
-    private static Map<Endpoint, Map<Integer, long[]>> volumes(
-            Map<Integer, Endpoint> targets, Map<Integer, Traffic> traffic) {
-        Map<Endpoint, Map<Integer, long[]>> volumes = new LinkedHashMap<>();
-        targets.forEach((index, endpoint) -> {
-            Traffic of = traffic.get(index);
-            if (of != null) {
-                volumes.merge(endpoint, Map.of(index, row(of)), TrafficMetrics::both);
-            }
-        });
-        return volumes;
-    }
-
-    private static Map<ProxyTarget, Map<Place, long[]>> proxyVolumes(
-            Snapshot snapshot, Map<Integer, Endpoint> targets, Map<Place, Traffic> traffic) {
-        Map<ProxyTarget, Map<Place, long[]>> volumes = new LinkedHashMap<>();
+    private void addProxyTraffic(
+            Page page, Snapshot snapshot, Map<Integer, Endpoint> targets, Map<Place, Traffic> traffic) {
+        Map<ProxyTarget, Map<Place, long[]>> rows = new LinkedHashMap<>();
         traffic.forEach((place, of) -> target(place, snapshot, targets)
-                .ifPresent(target -> volumes.merge(target, Map.of(place, row(of)), TrafficMetrics::both)));
-        return volumes;
+                .ifPresent(target -> rows.merge(target, Map.of(place, row(of)), TrafficMetrics::union)));
+        MetricFamily bytes = page.counter(
+                "lb_backend_bytes_total", "Bytes transferred by the proxy, with IP headers.", PROXY_DIRECTED);
+        MetricFamily packets =
+                page.counter("lb_backend_packets_total", "Packets transferred by the proxy.", PROXY_DIRECTED);
+        proxyVolumes.settle(rows).forEach((target, row) -> add(packets, bytes, row, Backend.labelsOf(target)));
+    }
+
+    private void addProxyConnections(
+            Page page,
+            Snapshot snapshot,
+            Map<Integer, Endpoint> targets,
+            Map<Place, Connections> connections,
+            Map<ProxyTarget, Backend> backends) {
+        Map<ProxyTarget, Long> active = new LinkedHashMap<>();
+        Map<ProxyTarget, Map<Place, long[]>> rows = new LinkedHashMap<>();
+        backends.forEach((target, backend) -> {
+            if (target.endpoint().equals(targets.get(backend.index()))) { // publish 0 until the first connection
+                active.put(target, 0L);
+                rows.put(target, Map.of(backend.place(), new long[1]));
+            }
+        });
+        connections.forEach((place, of) -> target(place, snapshot, targets).ifPresent(target -> {
+            active.computeIfPresent(target, (_, sum) -> sum + of.active());
+            rows.merge(target, Map.of(place, new long[] {of.opened()}), TrafficMetrics::union);
+        }));
+        MetricFamily open = page.gauge(
+                "lb_backend_connections", "Open connections to a backend through the proxy.", Backend.LABELS);
+        active.forEach((target, count) -> open.add(count, Backend.labelsOf(target)));
+        MetricFamily opened = page.counter("lb_new_connections_total", "Connections opened.", Backend.LABELS);
+        openings.settle(rows).forEach((target, row) -> opened.add(row[0], Backend.labelsOf(target)));
     }
 
     private static long[] row(Traffic traffic) {
@@ -130,32 +146,10 @@ final class TrafficMetrics {
     }
 
     /** These maps are kept from scrape to scrape, and nearly all have one entry, for which a HashMap is five times too large. */
-    private static <S> Map<S, long[]> both(Map<S, long[]> earlier, Map<S, long[]> later) {
-        Map<S, long[]> both = new HashMap<>(earlier);
-        both.putAll(later);
-        return Map.copyOf(both);
-    }
-
-    private static MetricFamily activeFamily(Map<Endpoint, Long> active) {
-        MetricFamily family = MetricFamily.gauge("lb_connections_active", "Open connections per backend.", TARGET);
-        active.forEach(
-                (endpoint, connections) -> family.add(connections, endpoint.scopedAddress(), endpoint.portText()));
-        return family;
-    }
-
-    private static MetricFamily perBackend(
-            Snapshot snapshot, Map<Integer, Endpoint> targets, Map<Place, Connections> connections, Backends backends) {
-        Map<ProxyTarget, Long> active = new HashMap<>();
-        connections.forEach((place, of) ->
-                target(place, snapshot, targets).ifPresent(target -> active.merge(target, of.active(), Long::sum)));
-        MetricFamily family = MetricFamily.gauge(
-                "lb_backend_connections", "Open connections to a backend through the proxy.", PROXY_TARGET);
-        backends.all().forEach((target, backend) -> {
-            if (target.endpoint().equals(targets.get(backend.index()))) { // 0 until the first connection
-                family.add(active.getOrDefault(target, 0L), backend.labels());
-            }
-        });
-        return family;
+    private static <S> Map<S, long[]> union(Map<S, long[]> earlier, Map<S, long[]> later) {
+        Map<S, long[]> union = new HashMap<>(earlier);
+        union.putAll(later);
+        return Map.copyOf(union);
     }
 
     /** The proxy and the target that a place counts for; empty if one of them is no longer known. */
@@ -163,34 +157,5 @@ final class TrafficMetrics {
         return Optional.ofNullable(snapshot.proxyNames().get(place.proxy()))
                 .flatMap(proxy -> Optional.ofNullable(targets.get(place.target()))
                         .map(endpoint -> new ProxyTarget(proxy, endpoint)));
-    }
-
-    private MetricFamily opened(
-            Snapshot snapshot, Map<Integer, Endpoint> targets, Map<Place, Connections> connections, Backends backends) {
-        Map<ProxyTarget, Map<Place, long[]>> rows = new LinkedHashMap<>();
-        backends.all().forEach((target, backend) -> {
-            if (target.endpoint().equals(targets.get(backend.index()))) { // 0 until the first connection
-                rows.put(target, Map.of(new Place(backend.proxy(), backend.index()), new long[1]));
-            }
-        });
-        connections.forEach((place, of) -> target(place, snapshot, targets)
-                .ifPresent(target ->
-                        rows.merge(target, Map.of(place, new long[] {of.opened()}), TrafficMetrics::both)));
-        MetricFamily family = MetricFamily.counter("lb_new_connections_total", "Connections opened.", PROXY_TARGET);
-        openings.settle(rows)
-                .forEach((target, row) -> family.add(row[0], Backends.labels(target.proxy(), target.endpoint())));
-        return family;
-    }
-
-    private MetricFamily answers(Snapshot snapshot) {
-        MetricFamily family = MetricFamily.histogram(
-                "lb_backend_latency_seconds",
-                "From a client's SYN to the backend's answer, as this host saw them; while statistics are kept.",
-                TARGET);
-        latencies.keep(new HashSet<>(snapshot.targets().values()));
-        latencies
-                .handshakes()
-                .forEach((endpoint, times) -> family.add(times, endpoint.scopedAddress(), endpoint.portText()));
-        return family;
     }
 }

@@ -1,10 +1,10 @@
 package io.weir.admin.server;
 
-import io.weir.admin.HttpListener;
 import io.javalin.Javalin;
 import io.javalin.compression.CompressionStrategy;
 import io.javalin.config.JavalinConfig;
 import io.weir.admin.HttpError;
+import io.weir.admin.HttpListener;
 import io.weir.admin.routes.Request;
 import io.weir.admin.views.ApiJson;
 import io.weir.model.AdminApi;
@@ -29,13 +29,11 @@ final class AdminListener {
     private static final int THREADS = 6;
 
     private static final int CONNECTIONS = 256;
-    
 
     /** The kernel's send buffer. It is small, so that an event reader that stops reading is noticed soon. */
     private static final int SEND_BUFFER = 64 << 10;
 
     private static final Duration IDLE = Duration.ofSeconds(30);
-    
 
     /** The idle timeout when all connections are in use. */
     private static final Duration IDLE_IN_A_CROWD = Duration.ofSeconds(1);
@@ -62,7 +60,7 @@ final class AdminListener {
         config.http.compressionStrategy = CompressionStrategy.NONE;
         config.http.maxRequestSize = Request.MAX_BODY;
         QueuedThreadPool threads = HttpListener.threadPool("weir-admin", THREADS);
-threads.setIdleTimeout((int) IDLE.toMillis());
+        threads.setIdleTimeout((int) IDLE.toMillis());
         // Not virtual threads: health checks run on those, and a long answer and thousands of checks would wait for
         // each other.
         threads.setVirtualThreadsExecutor(Executors.newCachedThreadPool(
@@ -71,13 +69,14 @@ threads.setIdleTimeout((int) IDLE.toMillis());
         config.jetty.addConnector(this::connector);
         config.jetty.modifyServletContextHandler(
                 context -> context.getServletHandler().setDecodeAmbiguousURIs(true));
-        config.jetty.modifyServer(server -> HttpListener.configure(server, CONNECTIONS, AdminListener::error).setEndPointIdleTimeout(IDLE_IN_A_CROWD.toMillis()));
+        config.jetty.modifyServer(server -> HttpListener.configure(server, CONNECTIONS, AdminListener::error)
+                .setEndPointIdleTimeout(IDLE_IN_A_CROWD.toMillis()));
     }
 
     private ServerConnector connector(Server server, HttpConfiguration http) {
-        
+
         http.setSendDateHeader(true);
-        
+
         if (tls.isPresent()) {
             // Do not let Jetty answer 400 if the certificate does not match the requested name: the client checks that.
             http.addCustomizer(new SecureRequestCustomizer(false));
@@ -91,16 +90,17 @@ threads.setIdleTimeout((int) IDLE.toMillis());
                 UriCompliance.Violation.ILLEGAL_PATH_CHARACTERS));
         ServerConnector connector = listener.connector(server, http, tls, IDLE);
         connector.setAcceptedSendBufferSize(SEND_BUFFER);
-        
+
         return connector;
     }
 
     /** Errors that Jetty reports before a route is called, in the format of the API and without Jetty's name. */
     private static boolean error(org.eclipse.jetty.server.Request request, Response response, Callback callback) {
         int status = response.getStatus();
-        HttpError refusal = new HttpError(status, "http-" + status, "malformed HTTP request; in a path, write % as %25 and a space as %20");
-HttpListener.sendAndClose(response, status, "application/json", ApiJson.bytes(refusal.view()), callback);
-return true;
+        HttpError refusal = new HttpError(
+                status, "http-" + status, "malformed HTTP request; in a path, write % as %25 and a space as %20");
+        HttpListener.sendAndClose(response, status, "application/json", ApiJson.bytes(refusal.view()), callback);
+        return true;
     }
 
     /** @throws IllegalStateException if the address cannot be bound */
@@ -111,8 +111,8 @@ return true;
         } catch (RuntimeException refused) {
             server.stop();
             throw listener.startFailure(refused);
-}
-}
+        }
+    }
 
     String url() {
         return (tls.isPresent() ? "https://" : "http://") + listener.bind().beforePort() + ":" + port;

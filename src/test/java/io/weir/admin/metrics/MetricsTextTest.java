@@ -9,7 +9,7 @@ class MetricsTextTest {
 
     @Test
     void a_label_in_any_script_comes_out_whole_after_many_parts_of_ascii() {
-        MetricFamily family = MetricFamily.gauge("lb_test", "A test.", "name");
+        MetricFamily family = new MetricFamily.Page().gauge("lb_test", "A test.", "name");
         for (int i = 0; i < 10_000; i++) {
             family.add(i, "plain-" + i);
         }

@@ -1,0 +1,45 @@
+package io.weir.admin.metrics;
+
+import io.weir.engine.Snapshot;
+import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.model.ProxyTarget;
+import io.weir.stats.DataPathCounts.Place;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * A target of one proxy.
+ *
+ * @param index the target's index in the data path; 0 while it has none
+ * @param labels the values of {@link #LABELS}
+ */
+record Backend(ProxyStatus status, int index, List<String> labels) {
+
+    static final String[] LABELS = {"proxy_name", "target_ip", "target_port"};
+
+    /** The targets of all proxies, sorted. A target that is in several groups of a proxy is listed once. */
+    static Map<ProxyTarget, Backend> all(Snapshot snapshot) {
+        Map<ProxyTarget, Backend> all = new TreeMap<>();
+        for (ProxyStatus status : snapshot.proxies()) {
+            status.allTargets()
+                    .forEach(target -> target.endpoint()
+                            .ifPresent(endpoint -> all.computeIfAbsent(
+                                    new ProxyTarget(status.proxy().name(), endpoint),
+                                    key -> new Backend(status, target.index(), labelsOf(key)))));
+        }
+        return new LinkedHashMap<>(all);
+    }
+
+    static List<String> labelsOf(ProxyTarget target) {
+        return List.of(
+                target.proxy(),
+                target.endpoint().scopedAddress(),
+                target.endpoint().portText());
+    }
+
+    Place place() {
+        return new Place(status.number(), index);
+    }
+}
