@@ -8,13 +8,14 @@ import io.weir.admin.server.AdminServer;
 import io.weir.config.ConfigException;
 import io.weir.config.StoredList;
 import io.weir.engine.Scheduler;
+import io.weir.linux.files.LineFile;
 import io.weir.model.Desired;
 import io.weir.model.Outage;
 import io.weir.model.Settings;
-import io.weir.node.host.ConfigOutages;
 import io.weir.node.host.HeapWatch;
 import io.weir.node.host.HostObstacles;
 import io.weir.node.host.NodeSummary;
+import io.weir.node.host.RuntimeFile;
 import io.weir.node.host.SystemdNotifier;
 import io.weir.node.peers.StoredClientLists;
 import io.weir.node.reload.AdminReload;
@@ -25,9 +26,11 @@ import io.weir.node.reload.OwnFile;
 import io.weir.node.reload.Reload;
 import io.weir.node.reload.ReloadRecord;
 import io.weir.node.reload.ReloadRequests;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -87,9 +90,10 @@ public final class Daemon implements RunningNode {
         record.recordConfiguration(configuration().orElseThrow());
         record.recordOwnFile(request.desired());
         keepLists();
+        LineFile problems = RuntimeFile.CONFIG_PROBLEMS.of(settings.pinPath());
         node.outages()
                 .addSingle(Outage.Kind.CONFIG_UNSAVED, reload.unsaved()::warning)
-                .afterLook(new ConfigOutages(settings.pinPath())::write);
+                .afterLook(outages -> recordConfigProblems(outages, problems));
         requests.start();
         Thread.ofVirtual().name("weir-obstacles").start(this::lookAtHost);
         watch.ifPresent(ConfigWatch::start);
@@ -108,6 +112,19 @@ public final class Daemon implements RunningNode {
                 .filter(desired -> source.isPresent() && !desired.settings().revisions())
                 .ifPresent(desired -> StoredClientLists.of(desired.settings().pinPath())
                         .write(StoredList.usedBy(desired).values()));
+    }
+
+    private static void recordConfigProblems(List<Outage> outages, LineFile file) {
+        Set<Outage.Kind> kinds = EnumSet.range(Outage.Kind.CONFIG_DIFFERS, Outage.Kind.REVISION_FORK);
+        List<String> lines = outages.stream()
+                .filter(outage -> kinds.contains(outage.kind()))
+                .map(Outage::text)
+                .toList();
+        if (lines.isEmpty()) {
+            file.remove();
+        } else {
+            file.update(lines, "'weir doctor' misses problems of the configuration");
+        }
     }
 
     private void reloadEnded() {

@@ -47,7 +47,6 @@ import io.weir.model.Subscription;
 import io.weir.node.checks.TargetProbes;
 import io.weir.node.host.DsrCheckRoutes;
 import io.weir.node.host.EndpointProbes;
-import io.weir.node.host.HeldVips;
 import io.weir.node.host.HostListeners;
 import io.weir.node.host.HostView;
 import io.weir.node.host.HostWatch;
@@ -56,6 +55,7 @@ import io.weir.node.host.NextHopWatch;
 import io.weir.node.host.OpenResources;
 import io.weir.node.host.PinOwnership;
 import io.weir.node.host.ReadyFile;
+import io.weir.node.host.RuntimeFile;
 import io.weir.node.host.ServerMacs;
 import io.weir.node.operations.EngineOperations;
 import io.weir.node.operations.NodeStats;
@@ -189,7 +189,7 @@ public final class Node implements Operations {
         this.pools = resources.add(new PoolServices(engine, dataplane, clusterService), PoolServices::close);
         this.vips = resources.add(
                 new VipWatch(
-                        HeldVips.record(desired.settings().pinPath()),
+                        RuntimeFile.ROLES.of(desired.settings().pinPath()),
                         new InferredRoles(),
                         (instance, role, why) -> engine.announce(new Notice.VipNotice(instance, role, why))),
                 VipWatch::close);
@@ -231,7 +231,7 @@ public final class Node implements Operations {
         try {
             ReadyFile.removeUnlessAttached(own.settings().pinPath());
             if (!pins.isAdopted() || !own.settings().revisions()) {
-                StoredRevisions.removeCopy(own.settings().pinPath());
+                RuntimeFile.RUNNING_REVISION.of(own.settings().pinPath()).remove();
             }
             Optional<StoredRevisions> stored =
                     own.settings().revisions() ? Optional.of(StoredRevisions.of(own, file)) : Optional.empty();
@@ -336,7 +336,7 @@ public final class Node implements Operations {
                 vips,
                 counts,
                 forwarding,
-                new VipOwnerRecord(HeldVips.holdings(pinPath), pins.isAdopted()));
+                new VipOwnerRecord(RuntimeFile.HELD_VIPS.of(pinPath), pins.isAdopted()));
         resources.add(outages, OutageWatch::close).start();
     }
 

@@ -10,6 +10,7 @@ import io.weir.node.bgp.Announcer;
 import io.weir.node.host.HeldVips;
 import io.weir.node.host.HostAddresses;
 import io.weir.node.host.ReadyFile;
+import io.weir.node.host.RuntimeFile;
 import io.weir.node.host.StandbyFile;
 import io.weir.node.host.VipFile;
 import io.weir.node.peers.ClusterService;
@@ -230,8 +231,8 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         ready.ifPresent(ReadyFile::close);
         if (node.detachesOnStop()) {
             new Announcements(pinPath).withdraw();
-            ReadyFile.remove(pinPath);
-            VipFile.remove(pinPath);
+            RuntimeFile.READY.of(pinPath).remove();
+            RuntimeFile.VIPS.of(pinPath).remove();
         }
     }
 }

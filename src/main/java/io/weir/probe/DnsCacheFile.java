@@ -1,10 +1,10 @@
 package io.weir.probe;
 
+import io.weir.linux.files.LineFile;
 import io.weir.linux.files.OwnFiles;
 import io.weir.model.IpAddress;
 import io.weir.model.Plural;
 import java.io.IOException;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -27,17 +27,17 @@ final class DnsCacheFile {
     private static final int MAX_BYTES = 64 << 20;
     private static final Logger LOG = LoggerFactory.getLogger(DnsCacheFile.class);
 
-    private final Path file;
+    private final LineFile file;
 
     DnsCacheFile(Path file) {
-        this.file = file;
+        this.file = new LineFile(file, OwnFiles.FOR_ALL, MAX_BYTES);
     }
 
     /** Reads the addresses by name. Returns none if the file cannot be read, and logs that. */
     SortedMap<String, List<IpAddress>> read() {
         SortedMap<String, List<IpAddress>> names = new TreeMap<>();
         try {
-            String text = OwnFiles.read(file, MAX_BYTES); // invalid bytes spoil only their line
+            String text = file.read().orElse(""); // invalid bytes spoil only their line
             int damaged = 0;
             for (String line : (Iterable<String>) text.lines()::iterator) {
                 if (names.size() < MAX_NAMES && !add(line, names)) {
@@ -45,12 +45,11 @@ final class DnsCacheFile {
                 }
             }
             if (damaged > 0) {
-                LOG.warn("{}: {} left out", file, Plural.of(damaged, "damaged line was", "damaged lines were"));
+                LOG.warn("{}: {} left out", file.path(), Plural.of(damaged, "damaged line was", "damaged lines were"));
             }
-        } catch (NoSuchFileException first) {
-            return names;
+
         } catch (IOException unreadable) {
-            LOG.warn("{} cannot be read, no name is known from it: {}", file, unreadable.toString());
+            LOG.warn("{} cannot be read, no name is known from it: {}", file.path(), unreadable.toString());
         }
         return names;
     }
@@ -70,18 +69,18 @@ final class DnsCacheFile {
     }
 
     /** @param names addresses by name; names without addresses are left out */
-    void write(SortedMap<String, List<IpAddress>> names) throws IOException {
-        String text = names.entrySet().stream()
+    void write(SortedMap<String, List<IpAddress>> names) {
+        List<String> lines = names.entrySet().stream()
                 .filter(name -> !name.getValue().isEmpty())
                 .limit(MAX_NAMES)
                 .map(name -> line(name.getKey(), name.getValue()))
-                .collect(Collectors.joining());
-        OwnFiles.replace(file, text, OwnFiles.FOR_ALL);
+                .toList();
+        file.tryWrite(lines, "the last addresses of names are not kept for a restart");
     }
 
     private static String line(String host, List<IpAddress> addresses) {
         return Stream.concat(
                         Stream.of(host), addresses.stream().limit(MAX_ADDRESSES).map(IpAddress::toString))
-                .collect(Collectors.joining(" ", "", "\n"));
+                .collect(Collectors.joining(" "));
     }
 }

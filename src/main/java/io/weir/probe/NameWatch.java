@@ -5,7 +5,6 @@ import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.probe.NameResolver.Answer;
 import io.weir.probe.NameResolver.Result;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -335,11 +334,7 @@ public final class NameWatch implements AutoCloseable {
             if (names.isEmpty()) {
                 return;
             }
-            try {
-                to.write(names.get());
-            } catch (IOException failed) {
-                LOG.warn("the last addresses of names are not kept for a restart: {}", failed.toString());
-            }
+            to.write(names.get());
         }
     }
 

@@ -2,7 +2,7 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.node.host.HeldVips;
+import io.weir.node.host.RuntimeFile;
 import io.weir.node.vip.VipWatch;
 import io.weir.policy.VipRole;
 import io.weir.testing.LabTest;
@@ -34,7 +34,8 @@ class DoctorLabTest {
             startBackup(lb);
             Await.until(
                     "it is the backup",
-                    () -> VipWatch.lastKnown(HeldVips.record(weir.pins())).get("clients") instanceof VipRole.Backup);
+                    () -> VipWatch.lastKnown(RuntimeFile.ROLES.of(weir.pins())).get("clients")
+                            instanceof VipRole.Backup);
 
             // The node stands in for its peer, too.
             String seeds = "\"10.0.0.251:7946\"";

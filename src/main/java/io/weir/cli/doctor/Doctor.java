@@ -11,10 +11,10 @@ import io.weir.config.setup.Network;
 import io.weir.dataplane.TrialLoad;
 import io.weir.linux.KernelClock;
 import io.weir.model.Desired;
-import io.weir.node.host.ConfigOutages;
 import io.weir.node.host.HostListeners;
 import io.weir.node.host.HostObstacles;
 import io.weir.node.host.PinLock;
+import io.weir.node.host.RuntimeFile;
 import io.weir.node.host.StandbyFile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -127,7 +127,10 @@ public final class Doctor {
             findings.add(warning(StandbyFile.REASON));
         }
         if (node(desired).isPresent()) {
-            new ConfigOutages(desired.settings().pinPath()).read().forEach(line -> findings.add(problem(line)));
+            RuntimeFile.CONFIG_PROBLEMS
+                    .of(desired.settings().pinPath())
+                    .lines()
+                    .forEach(line -> findings.add(problem(line)));
         }
         check("backends", backends::answers);
         if (seesAll) {

@@ -3,8 +3,8 @@ package io.weir.cli.doctor;
 import io.weir.config.setup.Network.Held;
 import io.weir.model.Desired;
 import io.weir.model.Proxy;
-import io.weir.node.host.HeldVips;
 import io.weir.node.host.PinLock;
+import io.weir.node.host.RuntimeFile;
 import io.weir.node.vip.VipWatch;
 import io.weir.policy.VipRole;
 import java.nio.file.Path;
@@ -24,7 +24,7 @@ public record Vrrp(boolean isUsed, Map<String, VipRole> roles) {
         boolean isUsed = desired.settings().control().vrrpNotifyFifo().isPresent();
         return new Vrrp(
                 isUsed,
-                isUsed && PinLock.holder(pins).isPresent() ? VipWatch.lastKnown(HeldVips.record(pins)) : Map.of());
+                isUsed && PinLock.holder(pins).isPresent() ? VipWatch.lastKnown(RuntimeFile.ROLES.of(pins)) : Map.of());
     }
 
     boolean isBackupOfAll() {

@@ -43,22 +43,18 @@ import io.weir.node.Node;
 import io.weir.node.RunRequest;
 import io.weir.node.RunningNode;
 import io.weir.node.bgp.Announcements;
-import io.weir.node.host.ConfigOutages;
 import io.weir.node.host.HeldVips;
 import io.weir.node.host.HostObstacles;
 import io.weir.node.host.PinLock;
-import io.weir.node.host.ReadyFile;
-import io.weir.node.host.VipFile;
+import io.weir.node.host.RuntimeFile;
 import io.weir.node.host.WarmUp;
 import io.weir.node.peers.StoredRevisions;
-import io.weir.node.problems.VipOwnerRecord;
 import io.weir.node.reload.NodeFile;
 import io.weir.node.reload.NodeRecord;
 import io.weir.node.reload.ReloadForecast;
 import io.weir.node.reload.ReloadRecord;
 import io.weir.node.reload.ReloadSignal;
 import io.weir.node.reload.RunningConfig;
-import io.weir.node.state.StateStore;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -358,12 +354,7 @@ public final class LocalServices implements CommandServices {
                 new Announcements(pinPath).withdraw();
                 List<String> done = Detach.everythingUnder(pinPath);
                 ReloadRecord.open(ReloadRecord.of(pinPath)).remove(); // left by a node that was killed
-                ReadyFile.remove(pinPath);
-                VipFile.remove(pinPath);
-                new ConfigOutages(pinPath).write(List.of());
-                StateStore.forgetHealth(pinPath);
-                StoredRevisions.removeCopy(pinPath);
-                VipOwnerRecord.remove(HeldVips.holdings(pinPath));
+                RuntimeFile.removeAfterDetach(pinPath);
                 return done;
             }
         });

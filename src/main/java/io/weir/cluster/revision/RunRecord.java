@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cluster.revision;
 
+import io.weir.linux.files.LineFile;
 import io.weir.linux.files.OwnFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -82,18 +83,20 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
     }
 
     private static Optional<Entry> read(Path file) {
-        try {
-            String[] lines = OwnFiles.read(file, 2 * Revision.MAX_BYTES).split("\n", 3);
-            List<String> words = lines.length == 3 ? List.of(lines[1].split(" ")) : List.of();
-            if (words.size() >= 2 && lines[0].equals(VERSION) && Revision.isId(words.getFirst())) {
-                return Optional.of(
-                        new Entry(words.get(0), words.get(1), Set.copyOf(words.subList(2, words.size())), lines[2]));
-            }
+        String[] lines = lineFile(file).text().split("\n", 3);
+        List<String> words = lines.length == 3 ? List.of(lines[1].split(" ")) : List.of();
+        if (words.size() >= 2 && lines[0].equals(VERSION) && Revision.isId(words.getFirst())) {
+            return Optional.of(
+                    new Entry(words.get(0), words.get(1), Set.copyOf(words.subList(2, words.size())), lines[2]));
+        }
+        if (Files.isReadable(file)) {
             LOG.warn("{} is damaged or of a later version, and is ignored", file);
-        } catch (IOException unreadable) {
-            LOG.debug("{} cannot be read", file, unreadable);
         }
         return Optional.empty();
+    }
+
+    private static LineFile lineFile(Path file) {
+        return new LineFile(file, OwnFiles.FOR_GROUP, 2 * Revision.MAX_BYTES);
     }
 
     void write(Revision revision, Set<String> unresolved) {
@@ -122,10 +125,6 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
     /** A stale record would permit a start with an older revision. */
     private static void discard(Path file, IOException failed) {
         LOG.warn("cannot record the running revision in {}: {}", file, failed.getMessage());
-        try {
-            OwnFiles.remove(file);
-        } catch (IOException failure) {
-            LOG.debug("cannot remove {}", file, failure);
-        }
+        lineFile(file).remove();
     }
 }

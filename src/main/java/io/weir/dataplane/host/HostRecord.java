@@ -4,10 +4,10 @@ import io.weir.engine.DataplaneException;
 import io.weir.linux.NetworkNamespace;
 import io.weir.linux.bpf.BpfLink;
 import io.weir.linux.bpf.Pins;
+import io.weir.linux.files.LineFile;
 import io.weir.linux.files.OwnFiles;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +42,7 @@ public final class HostRecord {
     private static final Logger LOG = LoggerFactory.getLogger(HostRecord.class);
 
     private final Path pinPath;
-    private final Path file;
+    private final LineFile file;
     private final List<Entry> entries = new ArrayList<>();
 
     /**
@@ -55,20 +55,20 @@ public final class HostRecord {
     /** The record of the data path under a pin path. */
     public HostRecord(Path pinPath) {
         this.pinPath = Pins.canonical(pinPath);
-        this.file = DIRECTORY.resolve(
-                this.pinPath.toString().substring(1).replace("%", "%25").replace("/", "%2f"));
+        String name = this.pinPath.toString().substring(1).replace("%", "%25").replace("/", "%2f");
+        this.file = new LineFile(DIRECTORY.resolve(name), OwnFiles.FOR_ALL, MAX_BYTES);
         try {
-            OwnFiles.read(file, MAX_BYTES)
+            file.read()
+                    .orElse("")
                     .lines()
                     .map(line -> line.split("\t", -1))
                     .filter(parts -> parts.length == 3)
                     .map(parts -> new Entry(parts[0], parts[1], parts[2]))
                     .filter(this::isPossible)
                     .forEach(entries::add);
-        } catch (NoSuchFileException none) {
-            LOG.debug("{} is new", file);
+
         } catch (IOException failed) {
-            throw new DataplaneException("cannot read " + file + ": " + failed.getMessage(), 0, failed);
+            throw new DataplaneException("cannot read " + file.path() + ": " + failed.getMessage(), 0, failed);
         }
     }
 
@@ -84,7 +84,7 @@ public final class HostRecord {
             default -> true; // of another version; nothing acts on it
         };
         if (!isPossible) {
-            LOG.warn("{}: ignored '{}' of '{}', which no weir has written", file, entry.kind(), entry.subject());
+            LOG.warn("{}: ignored '{}' of '{}', which no weir has written", file.path(), entry.kind(), entry.subject());
         }
         return isPossible;
     }
@@ -217,19 +217,19 @@ public final class HostRecord {
     private void store() {
         try {
             if (entries.isEmpty()) {
-                OwnFiles.remove(file);
+                OwnFiles.remove(file.path());
                 return;
             }
             // Other processes list the directory, so the unfinished file must not look like a record.
             OwnFiles.replaceBy(
-                    DIRECTORY.resolveSibling(name(file) + ".new"),
-                    file,
+                    DIRECTORY.resolveSibling(name(file.path()) + ".new"),
+                    file.path(),
                     entries.stream()
                             .map(entry -> entry.kind() + "\t" + entry.subject() + "\t" + entry.before())
                             .toList(),
                     OwnFiles.FOR_ALL);
         } catch (IOException failed) {
-            throw new DataplaneException("cannot write " + file + ": " + failed.getMessage(), 0, failed);
+            throw new DataplaneException("cannot write " + file.path() + ": " + failed.getMessage(), 0, failed);
         }
     }
 }

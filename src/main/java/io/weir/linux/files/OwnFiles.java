@@ -125,12 +125,15 @@ public final class OwnFiles {
         }
     }
 
-    /** Replaces a file as a whole, also if it is a link. It keeps narrower permissions that an operator has set. */
     public static void replace(Path path, List<String> lines, String permissions) throws IOException {
-        String text = lines.stream().map(line -> line + "\n").collect(Collectors.joining());
-        replace(path, text, permissions);
+        replace(path, text(lines), permissions);
     }
 
+    static String text(List<String> lines) {
+        return lines.stream().map(line -> line + "\n").collect(Collectors.joining());
+    }
+
+    /** Replaces a file or a symlink atomically. Outside {@link #RUN}, stricter permissions of the old file are kept. */
     public static void replace(Path path, String text, String permissions) throws IOException {
         Path file = name(path);
         write(file.resolveSibling(file.getFileName() + ".new"), file, text, permissions);
@@ -143,8 +146,7 @@ public final class OwnFiles {
      */
     public static void replaceBy(Path unfinished, Path path, List<String> lines, String permissions)
             throws IOException {
-        String text = lines.stream().map(line -> line + "\n").collect(Collectors.joining());
-        write(name(unfinished), name(path), text, permissions);
+        write(name(unfinished), name(path), text(lines), permissions);
     }
 
     /**

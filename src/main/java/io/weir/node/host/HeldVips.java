@@ -37,22 +37,12 @@ public final class HeldVips {
 
     private HeldVips() {}
 
-    /** The file with the last roles that keepalived reported. */
-    public static Path record(Path pinPath) {
-        return PinLock.directory().resolve("vips-" + PinLock.position(pinPath));
-    }
-
-    /** The file with the VIPs that the node has seen on this host. */
-    public static Path holdings(Path pinPath) {
-        return PinLock.directory().resolve("held-" + PinLock.position(pinPath));
-    }
-
     /**
      * The VIPs that the listeners of a pinned data path use. If the listeners do not tell, the VRRP instances with the
      * role MASTER. Empty if the host has no VIP.
      */
     public static List<String> under(Path pinPath) {
-        Map<String, VipRole> roles = VipWatch.lastKnown(record(pinPath));
+        Map<String, VipRole> roles = VipWatch.lastKnown(RuntimeFile.ROLES.of(pinPath));
         return listeners(pinPath)
                 .map(listeners -> of(roles, keepalivedRuns(), listeners, addresses()))
                 .orElse(List.of());

@@ -17,9 +17,7 @@ public record StandbyFile(Path path, Path untilReboot) {
     public static final String REASON = "this node is in standby, and takes no VIP until 'weir standby --off'";
 
     public static StandbyFile of(Path pinPath) {
-        return new StandbyFile(
-                StateDirectory.file("standby", pinPath),
-                PinLock.directory().resolve("standby-%08x".formatted(PinLock.position(pinPath))));
+        return new StandbyFile(StateDirectory.file("standby", pinPath), RuntimeFile.STANDBY.path(pinPath));
     }
 
     public boolean exists() {

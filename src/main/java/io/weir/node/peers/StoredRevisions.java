@@ -13,13 +13,12 @@ import io.weir.config.ConfigFile;
 import io.weir.config.SharedText;
 import io.weir.config.StoredList;
 import io.weir.config.keys.PrefixFiles;
-import io.weir.linux.files.OwnFiles;
 import io.weir.model.Desired;
 import io.weir.model.Prefixes;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
-import io.weir.node.host.PinLock;
 import io.weir.node.host.PinOwnership;
+import io.weir.node.host.RuntimeFile;
 import io.weir.node.host.StateDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -57,17 +56,8 @@ public record StoredRevisions(
     private static RunRecord record(Path pinPath) {
         return new RunRecord(
                 StateDirectory.file("running", pinPath),
-                PinLock.directory().resolve("running-%08x".formatted(PinLock.position(pinPath))),
+                RuntimeFile.RUNNING_REVISION.path(pinPath),
                 !PinOwnership.isEmpty(pinPath));
-    }
-
-    /** Removes the copy of the running revision, which belongs to one pinned data path of a node with revisions. */
-    public static void removeCopy(Path pinPath) {
-        try {
-            OwnFiles.remove(record(pinPath).runtimeCopy());
-        } catch (IOException failure) {
-            LOG.warn("cannot remove the copy of the running revision: {}", failure.getMessage());
-        }
     }
 
     /** Whether the node has had a revision, so that the proxies of its file have no effect. */

@@ -71,7 +71,7 @@ public final class NodeRecord {
     public static Optional<NodeLocation> find(Path source) {
         Optional<NodeLocation> written = DamagedFile.location(source);
         Optional<String> key = written.flatMap(node -> node.adminApi().apiKey());
-        try (Stream<Path> files = Files.list(PinLock.directory())) {
+        try (Stream<Path> files = Files.list(OwnFiles.RUN)) {
             return files.filter(file -> file.toString().endsWith(SUFFIX))
                     .flatMap(file -> read(file, source, key).stream())
                     .filter(node -> PinLock.holder(node.pinPath()).isPresent())

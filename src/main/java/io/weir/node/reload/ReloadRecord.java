@@ -2,18 +2,13 @@ package io.weir.node.reload;
 
 import io.weir.admin.metrics.ReloadCounts.Result;
 import io.weir.config.ConfigText;
-import io.weir.linux.files.OwnFiles;
 import io.weir.model.Change;
 import io.weir.model.Desired;
-import io.weir.node.host.PinLock;
-import java.io.IOException;
-import java.nio.file.NoSuchFileException;
+import io.weir.node.host.RuntimeFile;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A file with the result of the last reload, for the process that sent the signal. The first line has the number of the
@@ -22,11 +17,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ReloadRecord {
 
-    private static final Logger LOG = LoggerFactory.getLogger(ReloadRecord.class);
     private static final String RUNNING = "running";
-
-    /** A reload may change every value of the largest configuration. */
-    private static final int MAX_BYTES = 64 << 20;
 
     private final Path file;
     private long number;
@@ -56,7 +47,7 @@ public final class ReloadRecord {
     }
 
     public static Path of(Path pinPath) {
-        return PinLock.directory().resolve("reload-" + PinLock.position(pinPath));
+        return RuntimeFile.RELOAD.path(pinPath);
     }
 
     public void begin() {
@@ -119,14 +110,8 @@ public final class ReloadRecord {
 
     /** Removes the files, because the node has stopped. */
     public void remove() {
-        try {
-            OwnFiles.remove(file);
-            OwnFiles.remove(configuration(file));
-            OwnFiles.remove(ownFile(file));
-            OwnFiles.remove(NodeRecord.beside(file));
-        } catch (IOException e) {
-            LOG.debug("{} stays", file, e);
-        }
+        Stream.of(file, configuration(file), ownFile(file), NodeRecord.beside(file))
+                .forEach(path -> RuntimeFile.RELOAD.at(path).remove());
     }
 
     private void write(String word, List<String> lines) {
@@ -140,17 +125,13 @@ public final class ReloadRecord {
      * contain a key.
      */
     private static void write(Path file, List<String> lines) {
-        try {
-            OwnFiles.replace(file, lines, OwnFiles.FOR_OWNER);
-        } catch (IOException e) {
-            LOG.warn("cannot write the reload record: {}", e.toString());
-        }
+        RuntimeFile.RELOAD.at(file).tryWrite(lines, "'weir reload' and 'weir diff' may miss this reload");
     }
 
     /** Empty if there was no reload yet. */
     public static Optional<Entry> read(Path file) {
         try {
-            List<String> lines = OwnFiles.read(file, MAX_BYTES).lines().toList();
+            List<String> lines = RuntimeFile.RELOAD.at(file).lines();
             String[] first = lines.getFirst().split(" ", 2);
             Optional<Result> result = first[1].equals(RUNNING)
                     ? Optional.empty()
@@ -158,10 +139,7 @@ public final class ReloadRecord {
                             .filter(known -> known.word().equals(first[1]))
                             .findFirst();
             return Optional.of(new Entry(Long.parseLong(first[0]), result, lines.subList(1, lines.size())));
-        } catch (NoSuchFileException none) {
-            return Optional.empty();
-        } catch (IOException | RuntimeException unreadable) {
-            LOG.debug("{} tells nothing", file, unreadable);
+        } catch (RuntimeException missingOrDamaged) {
             return Optional.empty();
         }
     }

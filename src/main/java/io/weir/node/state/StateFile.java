@@ -1,11 +1,11 @@
 package io.weir.node.state;
 
+import io.weir.linux.files.LineFile;
 import io.weir.linux.files.OwnFiles;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
@@ -50,6 +50,7 @@ final class StateFile {
         }
     }
 
+    private final LineFile file;
     private final Path path;
     private final Origin origin;
     private final StateLines format;
@@ -61,6 +62,7 @@ final class StateFile {
     private volatile Optional<String> failure = Optional.empty();
 
     StateFile(Path path, Origin origin, StateLines format) {
+        this.file = new LineFile(path, OwnFiles.FOR_ALL, MAX_BYTES);
         this.path = path;
         this.origin = origin;
         this.format = format;
@@ -77,9 +79,7 @@ final class StateFile {
     /** Reads all or nothing. A file that cannot be read does not stop the start, because a node without it still serves. */
     StoredState read() {
         try {
-            return parse(OwnFiles.read(path, MAX_BYTES).lines().toList());
-        } catch (NoSuchFileException first) {
-            return StoredState.empty();
+            return file.read().map(text -> parse(text.lines().toList())).orElseGet(StoredState::empty);
         } catch (IOException | IllegalArgumentException unreadable) {
             if (exists()) {
                 loss = Optional.of("nothing was restored from " + path + " (" + reason(unreadable) + ")" + setAside());
@@ -140,7 +140,7 @@ final class StateFile {
         lines.addAll(format.write(state));
         lines.add(LAST_LINE);
         try {
-            OwnFiles.replace(path, lines, OwnFiles.FOR_ALL);
+            file.write(lines);
             written = Optional.of(state);
             failure = Optional.empty();
         } catch (IOException failed) {

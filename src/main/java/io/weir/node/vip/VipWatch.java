@@ -1,8 +1,8 @@
 package io.weir.node.vip;
 
+import io.weir.linux.files.LineFile;
 import io.weir.policy.VipRole;
 import io.weir.policy.VipRole.Told;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
@@ -48,7 +48,7 @@ public final class VipWatch implements AutoCloseable {
     }
 
     /** @param record the file that stores the roles */
-    public VipWatch(Path record, Inference inference, Listener listener) {
+    public VipWatch(LineFile record, Inference inference, Listener listener) {
         this.inference = inference;
         this.record = new RoleRecord(record);
         this.listener = listener;
@@ -68,7 +68,7 @@ public final class VipWatch implements AutoCloseable {
     }
 
     /** Reads the roles that a stopped node has stored; none if there is no such file. */
-    public static Map<String, VipRole> lastKnown(Path record) {
+    public static Map<String, VipRole> lastKnown(LineFile record) {
         return new RoleRecord(record).read();
     }
 
@@ -86,7 +86,7 @@ public final class VipWatch implements AutoCloseable {
         synchronized (roles) {
             if (isDeaf && isReported) {
                 isReported = false;
-                store(Map.of());
+                record.write(Map.of());
             }
             if (isReported) {
                 return;
@@ -118,7 +118,7 @@ public final class VipWatch implements AutoCloseable {
                 isReported = true;
             }
             if (isFirst || change.isPresent()) {
-                store(roles.all());
+                record.write(roles.all());
             }
             change.ifPresent(this::announce);
         }
@@ -131,14 +131,6 @@ public final class VipWatch implements AutoCloseable {
 
     private static String printable(String line) {
         return line.replaceAll("[^\\x20-\\x7e]", "?");
-    }
-
-    private void store(Map<String, VipRole> reported) {
-        try {
-            record.write(reported);
-        } catch (IOException e) {
-            LOG.warn("the roles are not kept for the next start of weir: {}", e.toString());
-        }
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.weir.engine.Snapshot;
 import io.weir.model.IpAddress;
 import io.weir.model.Outage;
 import io.weir.node.host.HostAddresses;
+import io.weir.node.host.RuntimeFile;
 import io.weir.policy.VipRole;
 import java.nio.file.Path;
 import java.util.List;
@@ -40,7 +41,9 @@ class MissingVipsTest {
 
     private void start(boolean isResumed) {
         vips = new MissingVips(
-                () -> speaksVrrp, (_, _) -> unanswered, new VipOwnerRecord(directory.resolve("held"), isResumed));
+                () -> speaksVrrp,
+                (_, _) -> unanswered,
+                new VipOwnerRecord(RuntimeFile.HELD_VIPS.at(directory.resolve("held")), isResumed));
     }
 
     private List<String> look(Snapshot node, Map<String, VipRole> roles, HostAddresses host) {

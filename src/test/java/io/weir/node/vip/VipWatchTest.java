@@ -3,6 +3,7 @@ package io.weir.node.vip;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.lab.Await;
+import io.weir.node.host.RuntimeFile;
 import io.weir.policy.VipRole;
 import io.weir.testing.Run;
 import java.io.IOException;
@@ -119,10 +120,11 @@ class VipWatchTest {
     void what_keepalived_says_while_the_node_stops_is_not_lost() throws Exception {
         CountDownLatch first = new CountDownLatch(1);
         CompletableFuture<Void> closing = new CompletableFuture<>();
-        VipWatch stopping = new VipWatch(directory.resolve("record"), _ -> inferred, (instance, role, why) -> {
-            first.countDown();
-            closing.join();
-        });
+        VipWatch stopping = new VipWatch(
+                RuntimeFile.ROLES.at(directory.resolve("record")), _ -> inferred, (instance, role, why) -> {
+                    first.countDown();
+                    closing.join();
+                });
         try (FileChannel keepalived = keepalived()) {
             stopping.listen(Optional.of(fifo));
             say(keepalived, "INSTANCE \"clients\" MASTER 100\nINSTANCE \"backends\" MASTER 100");
@@ -158,19 +160,22 @@ class VipWatchTest {
                 FileChannel keepalived = keepalived()) {
             awaitRoles(watch, "{clients=master}");
             assertThat(watch.trouble()).get().asString().contains("reports nothing at " + fifo);
-            assertThat(VipWatch.lastKnown(directory.resolve("record"))).isEmpty();
+            assertThat(VipWatch.lastKnown(RuntimeFile.ROLES.at(directory.resolve("record"))))
+                    .isEmpty();
 
             say(keepalived, "INSTANCE \"clients\" MASTER 100");
             Await.until(
                     "the report is stored",
-                    () -> text(VipWatch.lastKnown(directory.resolve("record"))).equals("{clients=master}"));
+                    () -> text(VipWatch.lastKnown(RuntimeFile.ROLES.at(directory.resolve("record"))))
+                            .equals("{clients=master}"));
             assertThat(watch.trouble()).isEmpty();
         }
     }
 
     @Test
     void stored_roles_do_not_count_while_the_FIFO_cannot_be_read() throws Exception {
-        new RoleRecord(directory.resolve("record")).write(Map.of("clients", new VipRole.Master(0)));
+        new RoleRecord(RuntimeFile.ROLES.at(directory.resolve("record")))
+                .write(Map.of("clients", new VipRole.Master(0)));
         Files.createDirectories(fifo);
         try (VipWatch watch = watch()) {
             awaitRoles(watch, "{clients=stopped}");
@@ -180,7 +185,7 @@ class VipWatchTest {
 
     private VipWatch watch() {
         VipWatch watch = new VipWatch(
-                directory.resolve("record"),
+                RuntimeFile.ROLES.at(directory.resolve("record")),
                 _ -> inferred,
                 (instance, role, why) -> told.add(instance + " " + role.word() + " " + why));
         watch.listen(Optional.of(fifo));

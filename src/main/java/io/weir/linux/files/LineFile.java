@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.linux.files;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A text file that Weir writes for its next process, for other commands or for scripts. It is replaced atomically, and
+ * it is read only if no untrusted user can have written it (see {@link OwnFiles}). The caller defines the line format.
+ */
+public final class LineFile {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LineFile.class);
+
+    private final Path path;
+    private final String permissions;
+    private final int maxBytes;
+    private volatile boolean isFailing;
+
+    /**
+     * @param permissions the permissions of a new file, such as {@link OwnFiles#FOR_ALL}
+     * @param maxBytes a larger file counts as unreadable
+     */
+    public LineFile(Path path, String permissions, int maxBytes) {
+        this.path = path;
+        this.permissions = permissions;
+        this.maxBytes = maxBytes;
+    }
+
+    public Path path() {
+        return path;
+    }
+
+    /** Returns the content, or empty if the file does not exist. */
+    public Optional<String> read() throws IOException {
+        try {
+            return Optional.of(OwnFiles.read(path, maxBytes));
+        } catch (NoSuchFileException none) {
+            return Optional.empty();
+        }
+    }
+
+    /** Returns the content, or an empty string if the file is missing or unreadable. */
+    public String text() {
+        try {
+            return read().orElse("");
+        } catch (IOException unreadable) {
+            LOG.debug("cannot read {}", path, unreadable);
+            return "";
+        }
+    }
+
+    /** Returns no lines if the file is missing or unreadable. */
+    public List<String> lines() {
+        return text().lines().toList();
+    }
+
+    public void write(List<String> lines) throws IOException {
+        OwnFiles.replace(path, lines, permissions);
+    }
+
+    /**
+     * Writes the lines. Of consecutive failures, only the first is logged.
+     *
+     * @param consequence the effect of a failure, for the warning
+     * @return false if the write failed
+     */
+    public boolean tryWrite(List<String> lines, String consequence) {
+        try {
+            write(lines);
+            isFailing = false;
+        } catch (IOException failed) {
+            if (!isFailing) {
+                LOG.warn("cannot write {}, so {}: {}", path, consequence, failed.toString());
+            }
+            isFailing = true;
+        }
+        return !isFailing;
+    }
+
+    /** Like {@link #tryWrite}, but does nothing if the file already has these lines. A missing file has none. */
+    public boolean update(List<String> lines, String consequence) {
+        return OwnFiles.text(lines).equals(text()) || tryWrite(lines, consequence);
+    }
+
+    /** Removes the file if it exists. A failure is logged. */
+    public void remove() {
+        try {
+            if (Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
+                OwnFiles.remove(path);
+            }
+        } catch (IOException failed) {
+            LOG.warn("cannot remove {}: {}", path, failed.toString());
+        }
+    }
+}

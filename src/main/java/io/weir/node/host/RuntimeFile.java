@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.host;
+
+import io.weir.linux.bpf.Pins;
+import io.weir.linux.files.LineFile;
+import io.weir.linux.files.OwnFiles;
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.stream.Stream;
+
+/**
+ * The files that a node keeps in {@code /run/weir}. Released versions and shell scripts read them, so their names and
+ * line formats are fixed. A name contains the pin path: as {@link PinLock#position} ({@code %1$}), or with each slash
+ * written as {@code %2f} ({@code %2$}), which a shell script can compute.
+ */
+public enum RuntimeFile {
+    /** See {@link ReadyFile}. keepalived's scripts may run as any user. */
+    READY("ready/%2$s", OwnFiles.FOR_ALL, 1),
+    /** See {@link VipFile}. */
+    VIPS("vips/%2$s", OwnFiles.FOR_ALL, 4),
+    /** The VRRP roles that keepalived last reported. */
+    ROLES("vips-%1$d", OwnFiles.FOR_ALL, 1),
+    /** The VIPs that the node has seen on this host. */
+    HELD_VIPS("held-%1$d", OwnFiles.FOR_ALL, 4),
+    /** The node's configuration problems, one per line, for {@code weir doctor}, which does not use the admin API. */
+    CONFIG_PROBLEMS("config-%1$d", OwnFiles.FOR_GROUP, 1),
+    /** The health and recovery state of the targets. */
+    HEALTH("health-%1$08x", OwnFiles.FOR_ALL, 256),
+    /** A copy of the running revision. */
+    RUNNING_REVISION("running-%1$08x", OwnFiles.FOR_GROUP, 256),
+    /** See {@link StandbyFile}. */
+    STANDBY("standby-%1$08x", OwnFiles.FOR_ALL, 1),
+    /** The result of the last reload. */
+    RELOAD("reload-%1$d", OwnFiles.FOR_OWNER, 64);
+
+    private final String pattern;
+    private final String permissions;
+    private final int maxMegabytes;
+
+    RuntimeFile(String pattern, String permissions, int maxMegabytes) {
+        this.pattern = pattern;
+        this.permissions = permissions;
+        this.maxMegabytes = maxMegabytes;
+    }
+
+    public Path path(Path pinPath) {
+        String escaped = Pins.canonical(pinPath).toString().substring(1).replace("/", "%2f");
+        return OwnFiles.RUN.resolve(String.format(Locale.ROOT, pattern, PinLock.position(pinPath), escaped));
+    }
+
+    public LineFile of(Path pinPath) {
+        return at(path(pinPath));
+    }
+
+    /** Returns a file of this kind at the given path. */
+    public LineFile at(Path path) {
+        return new LineFile(path, permissions, maxMegabytes << 20);
+    }
+
+    /** Removes the files that describe a data path, after it has been detached. */
+    public static void removeAfterDetach(Path pinPath) {
+        Stream.of(READY, VIPS, CONFIG_PROBLEMS, HEALTH, RUNNING_REVISION, HELD_VIPS)
+                .forEach(file -> file.of(pinPath).remove());
+    }
+}
