@@ -11,8 +11,11 @@ import java.util.List;
  */
 public record PortRange(int first, int last) implements Comparable<PortRange> {
 
+    /** The highest TCP or UDP port. */
+    public static final int MAX_PORT = 65_535;
+
     public PortRange {
-        if (first < 1 || last > 65535) {
+        if (first < 1 || last > MAX_PORT) {
             throw new IllegalArgumentException("ports are 1-65535, not " + text(first, last));
         }
         if (last < first) {

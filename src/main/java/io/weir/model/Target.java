@@ -11,9 +11,11 @@ import java.util.Optional;
  */
 public record Target(Destination destination, int weight, Optional<HealthCheck> healthCheck) {
 
+    public static final int MAX_WEIGHT = 65_535;
+
     public Target {
-        if (weight < 0 || weight > 65535) {
-            throw new IllegalArgumentException("a weight is 0 to 65535, not " + weight);
+        if (weight < 0 || weight > MAX_WEIGHT) {
+            throw new IllegalArgumentException("a weight is 0 to " + MAX_WEIGHT + ", not " + weight);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.weir.policy;
 
+import io.weir.model.Target;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -25,7 +26,7 @@ public record Candidate(
         double connectionsFactor) {
 
     public Candidate {
-        require(weight >= 0 && weight <= 65535, "a weight is 0 to 65535", weight);
+        require(weight >= 0 && weight <= Target.MAX_WEIGHT, "a weight is 0 to " + Target.MAX_WEIGHT, weight);
         require(among >= 1, "a weight is shared among 1 or more", among);
         require(recoveryPercent >= 1 && recoveryPercent <= 100, "a recovery is 1 to 100 %", recoveryPercent);
         double share = halfOpenShare.orElse(1);

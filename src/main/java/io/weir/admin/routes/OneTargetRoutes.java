@@ -21,7 +21,6 @@ import java.util.stream.Stream;
 record OneTargetRoutes(ManagedNode node) {
 
     private static final String PATH = "proxies/{name}/targets/{target}";
-    static final int MAX_WEIGHT = 65_535;
 
     List<Route> routes() {
         return Stream.of(
@@ -40,7 +39,7 @@ record OneTargetRoutes(ManagedNode node) {
     private static Route weighted(Route route) {
         return route.query(
                 "weight",
-                "0 to " + MAX_WEIGHT + "; a new target without it gets that of the others",
+                "0 to " + Target.MAX_WEIGHT + "; a new target without it gets that of the others",
                 Shape.of(int.class));
     }
 
@@ -109,7 +108,7 @@ record OneTargetRoutes(ManagedNode node) {
     }
 
     private static Optional<Integer> weight(Request request) {
-        return request.wholeQuery("weight", 0, MAX_WEIGHT);
+        return request.wholeQuery("weight", 0, Target.MAX_WEIGHT);
     }
 
     private Target named(Request request, Proxy proxy) {

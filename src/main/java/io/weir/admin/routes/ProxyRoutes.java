@@ -1,5 +1,6 @@
 package io.weir.admin.routes;
 
+import io.weir.model.Target;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.views.Views;
@@ -60,7 +61,7 @@ final class ProxyRoutes {
                 Route.put("proxies/{name}/weights/{target}", "Change the weight of one target, and nothing else")
                         .with("name", "the proxy's name")
                         .with("target", "the target's destination as the API lists it, or its :name")
-                        .query("weight", "0 to " + OneTargetRoutes.MAX_WEIGHT, Shape.of(int.class))
+                        .query("weight", "0 to " + Target.MAX_WEIGHT, Shape.of(int.class))
                         .query("source", "the source route that has the target", Shape.of(String.class))
                         .query("sni-hostname", "the SNI route that has the target", Shape.of(String.class))
                         .answers(Shape.of(ProxyView.class))
@@ -113,7 +114,7 @@ final class ProxyRoutes {
         if (source.isPresent() && hostname.isPresent()) {
             throw HttpError.invalid("?source", "write either source or sni-hostname");
         }
-        int weight = request.wholeQuery("weight", 0, OneTargetRoutes.MAX_WEIGHT)
+        int weight = request.wholeQuery("weight", 0, Target.MAX_WEIGHT)
                 .orElseThrow(() -> HttpError.invalid("?weight", "is missing"));
         node.weights().set(name, source, hostname, request.path("target"), weight);
         return RouteResponse.ok(find(name));

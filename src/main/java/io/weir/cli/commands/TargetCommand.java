@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.commands;
 
+import io.weir.model.Target;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
@@ -35,7 +36,7 @@ final class TargetCommand extends RevisingCommand {
             index = "3",
             arity = "0..1",
             paramLabel = "WEIGHT",
-            description = "0 to 65535 (default of add: that of the others)")
+            description = "0 to " + Target.MAX_WEIGHT + " (default of add: that of the others)")
     private @Nullable Integer weight;
 
     @Option(
