@@ -1,6 +1,5 @@
 package io.weir.admin.routes;
 
-import io.weir.model.Target;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.views.Views;
@@ -16,6 +15,7 @@ import io.weir.model.MappedList;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import io.weir.model.SourceRoute.Source;
+import io.weir.model.Target;
 import java.util.List;
 import java.util.Optional;
 

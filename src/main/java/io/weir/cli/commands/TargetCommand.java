@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.commands;
 
-import io.weir.model.Target;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
+import io.weir.model.Target;
 import io.weir.model.TargetName;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;

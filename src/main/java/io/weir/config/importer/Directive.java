@@ -8,13 +8,13 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** A keyword with its values, and perhaps a block of further directives. All three programs' files are trees of these. */
-final class Directive {
+public final class Directive {
 
     private static final int EXCERPT = 70;
 
     final Line line;
-    final List<String> words;
-    final List<Directive> block = new ArrayList<>();
+    public final List<String> words;
+    public final List<Directive> block = new ArrayList<>();
 
     /** @param words at least one */
     Directive(Line line, List<String> words) {
@@ -22,7 +22,7 @@ final class Directive {
         this.words = List.copyOf(words);
     }
 
-    String keyword() {
+    public String keyword() {
         return words.getFirst();
     }
 

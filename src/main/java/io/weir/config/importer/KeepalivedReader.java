@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -9,10 +12,19 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
-/** Splits keepalived's files into directives, and keeps their lines, from which {@link VrrpText} makes the file that stays. */
-final class KeepalivedReader {
+/** Parses keepalived.conf(5) into directives. It also keeps the lines, from which {@link VrrpText} writes the adapted file. */
+public final class KeepalivedReader {
+
+    /**
+     * A file with its includes, but with parameters, conditions and loops left as they are written.
+     *
+     * @param directives the top-level directives
+     * @param lines the words of each line, without comments
+     */
+    public record Unexpanded(List<Directive> directives, List<List<String>> lines) {}
 
     /** Where a directive begins and ends in {@link #text}. */
     record Span(int first, int last) {}
@@ -28,13 +40,36 @@ final class KeepalivedReader {
     final Map<Directive, Span> spans = new HashMap<>();
 
     private final Draft draft;
-    private final KeepalivedMacros macros;
+    /** Empty for {@link #unexpanded}. */
+    private final Optional<KeepalivedMacros> macros;
+
     private final List<Directive> top = new ArrayList<>();
     private final Deque<Directive> open = new ArrayDeque<>();
 
     KeepalivedReader(Draft draft, String host) {
+        this(draft, Optional.of(new KeepalivedMacros(draft.remarks, host)));
+    }
+
+    private KeepalivedReader(Draft draft, Optional<KeepalivedMacros> macros) {
         this.draft = draft;
-        this.macros = new KeepalivedMacros(draft.remarks, host);
+        this.macros = macros;
+    }
+
+    /**
+     * Reads the file of a running keepalived. Like keepalived, this tolerates missing includes and unclosed blocks.
+     *
+     * @throws UncheckedIOException if a file cannot be read or parsed
+     */
+    public static Unexpanded unexpanded(Path file) {
+        KeepalivedReader reader = new KeepalivedReader(new Draft(), Optional.empty());
+        try {
+            reader.read(file, reader.draft.files.lines(file), 0);
+        } catch (IOException | InvalidInput | Unsupported failure) {
+            String where = failure instanceof InvalidInput invalid ? invalid.line() + ": " : "";
+            throw new UncheckedIOException("cannot read " + where + failure.getMessage(), new IOException(failure));
+        }
+        return new Unexpanded(
+                reader.top, reader.text.stream().map(line -> words(line, true)).toList());
     }
 
     List<Directive> directives(Path file, List<String> lines) {
@@ -59,7 +94,8 @@ final class KeepalivedReader {
                 text.add(lines.get(i));
                 isContinued = KeepalivedMacros.endsInBackslash(lines.get(i));
             }
-            for (String expanded : macros.expand(line, whole.toString())) {
+            for (String expanded :
+                    macros.map(all -> all.expand(line, whole.toString())).orElse(List.of(whole.toString()))) {
                 List<String> words = words(expanded, true);
                 if (!words.isEmpty() && Patterns.matches(words.getFirst(), "include[rmwba]?")) {
                     include(new Directive(line, words(expanded, false)), depth);
@@ -72,17 +108,23 @@ final class KeepalivedReader {
 
     private void include(Directive include, int depth) {
         if (depth == InputFiles.MAX_DEPTH) {
-            throw include.refusal("includes are nested too deeply; does a file include itself?");
+            throw include.refusal("includes are nested too deeply; probably a file includes itself");
         }
         int at = text.size() - 1;
         Map<Path, List<String>> files = new LinkedHashMap<>();
-        draft.remarks.read(include, () -> {
-            InputFiles.matching(InputFiles.beside(include.line.file(), include.word(1), include), include)
+        Runnable readFiles = () -> {
+            InputFiles.matching(InputFiles.beside(include.line.file(), include.word(1), include), include).stream()
+                    .filter(file -> macros.isPresent() || Files.isRegularFile(file))
                     .forEach(file -> files.put(file, draft.files.named(file)));
             if (files.isEmpty()) {
                 draft.remarks.differs(include, Remarks.NO_MATCH);
             }
-        });
+        };
+        if (macros.isPresent()) {
+            draft.remarks.read(include, readFiles); // an import reports an unreadable file and continues
+        } else {
+            readFiles.run();
+        }
         if (!files.isEmpty()) {
             text.set(at, "# The lines of: " + text.get(at).strip());
         }

@@ -1,32 +1,25 @@
 package io.weir.node.vip;
 
+import io.weir.config.importer.Directive;
+import io.weir.config.importer.KeepalivedReader;
 import io.weir.model.IpAddress;
-import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.DirectoryStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
-/** What keepalived.conf(5) says of addresses, announcements and the FIFO, with the files that it includes. */
+/** The VIPs, gratuitous ARP settings and notify FIFOs in a keepalived.conf(5) and the files that it includes. */
 public final class KeepalivedFile {
 
     private static final Path USUAL = Path.of("/etc/keepalived/keepalived.conf");
-    private static final Pattern WORD = Pattern.compile("\"([^\"]*)\"|([#!].*)|[{}]|[^\\s{}\"#!]+");
     private static final Pattern READINESS = Pattern.compile("weir[- ]ready|/ready\\b");
-    private static final Pattern GLOB = Pattern.compile("[*?\\[]");
 
     private final Path path;
     private final Map<IpAddress, String> instances = new LinkedHashMap<>();
@@ -41,20 +34,21 @@ public final class KeepalivedFile {
     private boolean followsWeir;
     private boolean tracksReadiness;
 
-    private final Set<Path> reading = new HashSet<>();
-
-    /** The statements that opened the blocks around the present one, the outermost first. */
-    private final List<List<String>> blocks = new ArrayList<>();
-
-    private List<String> last = List.of("");
-
-    /** @throws UncheckedIOException if it cannot be read */
+    /** @throws UncheckedIOException if the file, or one that it includes, cannot be read */
     public KeepalivedFile(Path path) {
         this.path = path;
-        try {
-            read(path);
-        } catch (IOException unreadable) {
-            throw new UncheckedIOException("cannot read " + unreadable.getMessage(), unreadable);
+        KeepalivedReader.Unexpanded file = KeepalivedReader.unexpanded(path);
+        for (List<String> words : file.lines()) {
+            isUnderstood &= words.stream().noneMatch(word -> word.matches("[@~].*|.*\\$.*"));
+            followsWeir |= words.stream().anyMatch(word -> word.contains("/weir-vips "));
+            tracksReadiness |= READINESS.matcher(String.join(" ", words)).find();
+        }
+        for (Directive section : file.directives()) {
+            if (section.keyword().equals("global_defs")) {
+                section.block.forEach(this::readGlobal);
+            } else if (section.keyword().equals("vrrp_instance")) {
+                section.block.forEach(line -> readInstance(section.words.getLast(), line));
+            }
         }
     }
 
@@ -69,12 +63,12 @@ public final class KeepalivedFile {
         return path;
     }
 
-    /** The VRRP instance of each address that moves. */
+    /** The VRRP instance of each VIP. */
     public Map<IpAddress, String> instances() {
         return instances;
     }
 
-    /** Where each instance hears adverts. */
+    /** The interface on which each instance receives adverts. */
     public Map<String, String> interfaces() {
         return interfaces;
     }
@@ -83,7 +77,7 @@ public final class KeepalivedFile {
         return fifos;
     }
 
-    /** The interface of each address, unless keepalived makes one of its own for it. */
+    /** The interface of each address, except for addresses on a macvlan that keepalived creates. */
     public Map<IpAddress, String> devices() {
         Map<IpAddress, String> found = new LinkedHashMap<>();
         instances.forEach((address, instance) -> {
@@ -95,10 +89,10 @@ public final class KeepalivedFile {
         return found;
     }
 
-    /** The instances after whose failover neighbours need an announcement, and which do not repeat it. */
+    /** The instances that rely on gratuitous ARP after a failover, but do not repeat it periodically. */
     public List<String> withoutRefresh() {
         return instances.entrySet().stream()
-                // Switches learn where a virtual MAC address is from the adverts that carry it.
+                // Switches learn the port of a virtual MAC address from the adverts.
                 .filter(entry -> !hasVirtualMac(entry.getKey(), entry.getValue())
                         || value(entry.getValue(), "vmac_xmit_base").isPresent())
                 .map(Map.Entry::getValue)
@@ -110,7 +104,7 @@ public final class KeepalivedFile {
                 .toList();
     }
 
-    /** An instance's macvlan takes the addresses of its interface that have the family of its first one. */
+    /** An address is on the instance's macvlan if it has the instance's interface and the family of its first address. */
     private boolean hasVirtualMac(IpAddress address, String instance) {
         boolean isOfItsFamily = instances.entrySet().stream()
                 .filter(entry -> entry.getValue().equals(instance))
@@ -135,100 +129,44 @@ public final class KeepalivedFile {
         return tracksReadiness;
     }
 
-    /** False if it has parameters, conditions or loops: what seems missing may then be there. */
+    /** False if the file has parameters, conditions or loops. They are not expanded, so the results may be incomplete. */
     public boolean isUnderstood() {
         return isUnderstood;
     }
 
-    private void read(Path file) throws IOException {
-        Path real = file.toRealPath();
-        if (!reading.add(real)) {
-            throw new IOException(file + ", which includes itself");
+    private void readGlobal(Directive line) {
+        putKeyword("", line.words);
+        if (line.keyword().matches("(vrrp_)?notify_fifo") && line.words.size() > 1) {
+            fifos.add(Path.of(line.words.get(1)));
         }
-        for (String line : Files.readAllLines(file, StandardCharsets.ISO_8859_1)) {
-            List<String> words = WORD.matcher(line)
-                    .results()
-                    .filter(word -> word.group(2) == null)
-                    .map(word -> Objects.requireNonNullElse(word.group(1), word.group()))
-                    .toList();
-            isUnderstood &= words.stream().noneMatch(word -> word.matches("[@~].*|.*\\$.*"));
-            followsWeir |= words.stream().anyMatch(word -> word.contains("/weir-vips "));
-            tracksReadiness |= READINESS.matcher(String.join(" ", words)).find();
-            if (words.size() > 1 && words.getFirst().matches("include[rmwba]?")) {
-                isUnderstood &= words.size() == 2;
-                for (Path included : matching(file.toAbsolutePath().resolveSibling(words.get(1)))) {
-                    if (Files.isRegularFile(included)) {
-                        read(included);
-                    }
-                }
-            } else {
-                line(words);
-            }
-        }
-        reading.remove(real);
     }
 
-    private static List<Path> matching(Path pattern) throws IOException {
-        Path parent = pattern.getParent();
-        if (parent == null || !GLOB.matcher(pattern.toString()).find()) {
-            return List.of(pattern);
+    private void readInstance(String instance, Directive line) {
+        putKeyword(instance, line.words);
+        if (line.keyword().equals("interface")) {
+            interfaces.put(instance, line.words.getLast());
+        } else if (line.keyword().matches("virtual_ipaddress(_excluded)?")) {
+            line.block.forEach(entry -> readAddress(instance, entry.words));
         }
-        List<Path> found = new ArrayList<>();
-        for (Path directory : matching(parent)) {
-            if (Files.isDirectory(directory)) {
-                try (DirectoryStream<Path> entries =
-                        Files.newDirectoryStream(directory, String.valueOf(pattern.getFileName()))) {
-                    entries.forEach(found::add);
-                }
-            }
-        }
-        return found.stream().sorted().toList();
     }
 
-    private void line(List<String> words) {
-        int start = 0;
-        for (int at = 0; at < words.size(); at++) {
-            if (words.get(at).matches("[{}]")) {
-                statement(words.subList(start, at));
-                start = at + 1;
-                if (words.get(at).equals("{")) {
-                    blocks.add(last);
-                } else if (!blocks.isEmpty()) {
-                    blocks.removeLast();
-                }
-            }
-        }
-        statement(words.subList(start, words.size()));
+    /** A line with a host condition counts as if the condition were true. */
+    private void putKeyword(String instance, List<String> words) {
+        int at = words.size() > 1 && words.getFirst().startsWith("@") ? 1 : 0;
+        keywords.computeIfAbsent(instance, _ -> new HashMap<>())
+                .put(words.get(at), at + 1 < words.size() ? words.get(at + 1) : "");
     }
 
-    private void statement(List<String> words) {
-        if (words.isEmpty()) {
-            return;
-        }
-        last = words;
-        String place = blocks.stream().map(List::getFirst).collect(Collectors.joining(" "));
-        if (place.matches("global_defs|vrrp_instance")) {
-            List<String> unconditional =
-                    words.size() > 1 && words.getFirst().startsWith("@") ? words.subList(1, words.size()) : words;
-            keywords.computeIfAbsent(
-                            place.equals("global_defs") ? "" : blocks.getFirst().getLast(), _ -> new HashMap<>())
-                    .put(unconditional.getFirst(), unconditional.size() > 1 ? unconditional.get(1) : "");
-        }
-        if (place.equals("global_defs") && words.getFirst().matches("(vrrp_)?notify_fifo") && words.size() > 1) {
-            fifos.add(Path.of(words.get(1)));
-        } else if (place.equals("vrrp_instance") && words.getFirst().equals("interface")) {
-            interfaces.put(blocks.getFirst().getLast(), words.getLast());
-        } else if (place.matches("vrrp_instance virtual_ipaddress(_excluded)?")) {
-            try {
-                IpAddress address = IpAddress.parse(words.getFirst().replaceFirst("/.*", ""));
-                instances.put(address, blocks.getFirst().getLast());
-                int device = words.indexOf("dev") + 1;
-                if (device > 0 && device < words.size()) {
-                    devices.put(address, words.get(device));
-                }
-            } catch (IllegalArgumentException noAddress) {
-                isUnderstood = false;
+    private void readAddress(String instance, List<String> words) {
+        try {
+            IpAddress address = IpAddress.parse(words.getFirst().replaceFirst("/.*", ""));
+            instances.put(address, instance);
+            int device = words.indexOf("dev") + 1;
+            if (device > 0 && device < words.size()) {
+                devices.put(address, words.get(device));
             }
+        } catch (IllegalArgumentException noAddress) {
+            isUnderstood = false;
         }
     }
 }
