@@ -43,7 +43,7 @@ final class SourceNat {
     /** If the host's own connections leave fewer ports than this, {@link #RESERVED} is taken from them. */
     private static final int FEWEST_PORTS = 16_384;
 
-    private static final PortRange RESERVED = new PortRange(32_768, 65_535);
+    private static final PortRange RESERVED = new PortRange(32_768, PortRange.MAX_PORT);
 
     private final BpfObjects objects;
     private final ConfigTables tables;

@@ -29,6 +29,12 @@ public record AdminApi(
     /** PEM files. */
     public record Tls(Path certificate, Path key) {}
 
+    /** The length of the shortest API key. */
+    public static final int MIN_KEY_LENGTH = 8;
+
+    /** The length of the longest API key. */
+    public static final int MAX_KEY_LENGTH = 4096;
+
     public static final AdminApi DEFAULT = new AdminApi(
             false,
             IpAddress.parse("127.0.0.1"),

@@ -46,6 +46,9 @@ public record ControlPlane(
      * @param checkInterval how often the remaining connections are counted
      */
     public record Drains(Duration timeout, Duration checkInterval) {
+        /** The longest timeout of a drain. */
+        public static final long MAX_TIMEOUT_MS = 3_600_000;
+
         public static final Drains DEFAULT = new Drains(Duration.ofSeconds(30), Duration.ofSeconds(1));
     }
 

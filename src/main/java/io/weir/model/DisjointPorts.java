@@ -11,7 +11,7 @@ public final class DisjointPorts<T> {
 
     /** Adds the range, or returns the owner of one that overlaps it. */
     public Optional<T> add(PortRange ports, T owner) {
-        Map.Entry<PortRange, T> below = owners.floorEntry(new PortRange(ports.last(), 65535));
+        Map.Entry<PortRange, T> below = owners.floorEntry(new PortRange(ports.last(), PortRange.MAX_PORT));
         if (below != null && below.getKey().overlaps(ports)) {
             return Optional.of(below.getValue());
         }

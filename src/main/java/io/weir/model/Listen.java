@@ -21,6 +21,9 @@ import java.util.stream.Stream;
 public record Listen(
         List<String> interfaces, List<PortRange> ports, Optional<IpAddress> address, Set<Protocol> protocols) {
 
+    /** The capacity of the data path's two maps of listeners: this many on single ports, and as many on ranges. */
+    public static final int MAX_LISTENERS = 65_536;
+
     public Listen {
         interfaces = AnnotatedList.copyOf(interfaces);
         ports = ports.size() == 1 ? List.copyOf(ports) : ports.stream().sorted().toList();

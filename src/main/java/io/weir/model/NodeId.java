@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
  */
 public record NodeId(String name) implements Comparable<NodeId> {
 
-    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,64}");
+    private static final Pattern NAME = Pattern.compile(Proxy.NAME_PATTERN);
 
     public NodeId {
         if (!NAME.matcher(name).matches()) {

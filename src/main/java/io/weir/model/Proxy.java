@@ -30,10 +30,13 @@ public record Proxy(
         Optional<CircuitBreaker> circuitBreaker,
         WhenNoTarget whenNoTarget) {
 
+    /** The regular expression for the names of proxies. Names of targets, nodes and commands have the same form. */
+    public static final String NAME_PATTERN = "[A-Za-z0-9._-]{1,64}";
+
     public Proxy {
         sourceRoutes = List.copyOf(sourceRoutes);
         sniRoutes = AnnotatedList.copyOf(sniRoutes);
-        if (!name.matches("[A-Za-z0-9._-]{1,64}")) {
+        if (!name.matches(NAME_PATTERN)) {
             throw new IllegalArgumentException("a proxy's name is 1 to 64 of [A-Za-z0-9._-], not '" + name + "'");
         }
     }

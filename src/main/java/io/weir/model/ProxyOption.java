@@ -50,7 +50,7 @@ public final class ProxyOption<T> {
 
     /** The targets' UDP port for {@link Encapsulation#GUE}. */
     public static final ProxyOption<Integer> GUE_PORT = new ProxyOption<>("guePort", 6080, port -> {
-        if (port < 1 || port > 65_535) {
+        if (port < 1 || port > PortRange.MAX_PORT) {
             throw new IllegalArgumentException("a port is 1 to 65535, not " + port);
         }
     });

@@ -9,7 +9,9 @@ import java.util.stream.Collectors;
 /** Turns the name of an SNI route, as a person types it, into the one that clients send (RFC 6066, section 3). */
 final class ServerName {
 
-    private static final int MAX_LENGTH = 253;
+    /** The longest DNS name, in characters (RFC 1035, section 2.3.4). */
+    public static final int MAX_LENGTH = 253;
+
     private static final int MAX_LABEL = 63;
     private static final int MAX_QUOTED = 60;
 

@@ -13,7 +13,7 @@ import java.util.Optional;
 public record TargetOptions(Optional<String> name, boolean backup, int maxConnections) {
     public static final TargetOptions NONE = new TargetOptions(Optional.empty(), false, 0);
 
-    public static final String NAME = "[A-Za-z0-9._-]{1,64}";
+    public static final String NAME = Proxy.NAME_PATTERN;
 
     public TargetOptions {
         if (name.filter(text -> !text.matches(NAME)).isPresent() || maxConnections < 0) {

@@ -11,7 +11,6 @@ public final class WebOrigin {
     private static final Pattern ORIGIN = Pattern.compile(
             "(?<scheme>https?)://(?<host>\\[[0-9a-f:.]+]|[^\\s/?#@:*,\\[\\]\\\\]+)(:0*(?<port>[1-9][0-9]{0,4}))?/*");
 
-    private static final int LAST_PORT = 65_535;
 
     private WebOrigin() {}
 
@@ -28,7 +27,7 @@ public final class WebOrigin {
         int usual = scheme.equals("https") ? 443 : 80;
         int port = parts.group("port") == null ? usual : Integer.parseInt(parts.group("port"));
         return host(parts.group("host"))
-                .filter(_ -> port <= LAST_PORT)
+                .filter(_ -> port <= PortRange.MAX_PORT)
                 .map(host -> scheme + "://" + host + (port == usual ? "" : ":" + port));
     }
 

@@ -1,5 +1,6 @@
 package io.weir.admin.routes;
 
+import io.weir.model.ControlPlane;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.views.ClusterViews;
@@ -88,7 +89,7 @@ final class ClusterRoutes {
         String fact = fields.oneOf("fact", FACTS);
         String why = fields.text("why", "write a text").orElse("said by hand");
         Optional<Duration> timeout =
-                fields.whole("timeout-ms", 1_000, TargetRoutes.LONGEST_DRAIN_MS).map(Duration::ofMillis);
+                fields.whole("timeout-ms", 1_000, ControlPlane.Drains.MAX_TIMEOUT_MS).map(Duration::ofMillis);
         fields.close();
         ProxyRoutes.require(node, proxy);
         ProxyTarget target = new ProxyTarget(proxy, TargetRoutes.target(text));

@@ -1,5 +1,6 @@
 package io.weir.admin.routes;
 
+import io.weir.model.ControlPlane;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.views.TargetViews;
@@ -30,7 +31,6 @@ final class TargetRoutes {
     static final String TARGET = "address and port, as in 10.0.0.1:8080 or [2001:db8::1]:8080";
     private static final String TARGETS = TARGET + "; or the address or name of a host, or a target's name";
     private static final String PROXY = "only there; without it in every proxy that has the target";
-    static final long LONGEST_DRAIN_MS = 3_600_000;
 
     private final ManagedNode node;
 
@@ -169,7 +169,7 @@ final class TargetRoutes {
         String text = fields.requiredText("target", "write " + TARGETS);
         Optional<String> proxy = fields.text("proxy", "write the name of a proxy");
         Optional<Duration> timeout =
-                fields.whole("timeout-ms", 1_000, LONGEST_DRAIN_MS).map(Duration::ofMillis);
+                fields.whole("timeout-ms", 1_000, ControlPlane.Drains.MAX_TIMEOUT_MS).map(Duration::ofMillis);
         fields.close();
         List<Endpoint> targets = targets(text, proxy);
         // The end of a drain is an event.

@@ -56,7 +56,7 @@ final class ApiKeys {
                 throw new IllegalStateException(what + " can be read by everyone: chmod o= " + file);
             }
             String text = KeyFile.text(SecretFile.read(file));
-            if (!text.matches("[\\x21-\\x7e]{8,4096}")) {
+            if (!text.matches("[\\x21-\\x7e]{" + AdminApi.MIN_KEY_LENGTH + "," + AdminApi.MAX_KEY_LENGTH + "}")) {
                 throw new UnusableFileException(what + " holds no key: " + ALLOWED);
             }
             return text;

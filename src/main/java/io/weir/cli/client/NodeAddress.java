@@ -1,5 +1,6 @@
 package io.weir.cli.client;
 
+import io.weir.model.PortRange;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ControlCharacters;
@@ -101,7 +102,7 @@ public record NodeAddress(
             boolean isWeb = "http".equals(url.getScheme()) || "https".equals(url.getScheme());
             if (isWeb
                     && url.getHost() != null
-                    && url.getPort() <= 65_535
+                    && url.getPort() <= PortRange.MAX_PORT
                     && given.equals(url.getScheme() + "://" + url.getRawAuthority())) {
                 return url;
             }

@@ -1,5 +1,6 @@
 package io.weir.cli.commands;
 
+import io.weir.model.ControlPlane;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -32,7 +33,7 @@ import picocli.CommandLine.Parameters;
         })
 final class DrainCommand extends NodeCommand {
 
-    private static final int MAX_TIMEOUT_SECONDS = 3600;
+    private static final long MAX_TIMEOUT_SECONDS = ControlPlane.Drains.MAX_TIMEOUT_MS / 1000;
 
     /** The interval between two requests while waiting. The node counts connections at most ten times a second. */
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);

@@ -1,5 +1,6 @@
 package io.weir.cluster.facts;
 
+import io.weir.model.Proxy;
 import io.weir.cluster.facts.FactFrame.AgedFact;
 import io.weir.cluster.facts.FactFrame.Count;
 import io.weir.model.Endpoint;
@@ -124,7 +125,7 @@ final class FactReader {
 
     private ProxyTarget target() throws MalformedFactsException {
         String proxy = text(64);
-        require(proxy.matches("[A-Za-z0-9._-]{1,64}"), "a proxy's name");
+        require(proxy.matches(Proxy.NAME_PATTERN), "a proxy's name");
         int length = in.get();
         require(length == 4 || length == 16, "the length of an address");
         byte[] address = new byte[length];

@@ -1,5 +1,6 @@
 package io.weir.cluster.link;
 
+import io.weir.model.Proxy;
 import io.weir.model.NodeId;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -83,7 +84,7 @@ public record Identity(
     private static final int PERSISTENCE = 64;
     private static final int CLOSE_FLAGS = 128;
 
-    private static final Pattern HOST_NAME = Pattern.compile("[A-Za-z0-9._-]{1,64}");
+    private static final Pattern HOST_NAME = Pattern.compile(Proxy.NAME_PATTERN);
 
     public Identity {
         hostName = hostName.filter(HOST_NAME.asMatchPredicate());

@@ -1,5 +1,6 @@
 package io.weir.cluster.link;
 
+import io.weir.model.PortRange;
 import io.weir.model.Cluster.Seed;
 import java.net.InetSocketAddress;
 
@@ -11,7 +12,7 @@ import java.net.InetSocketAddress;
 public record PeerAddress(String host, int port) {
 
     public PeerAddress {
-        if (host.isEmpty() || host.length() > 255 || port < 1 || port > 65535) {
+        if (host.isEmpty() || host.length() > 255 || port < 1 || port > PortRange.MAX_PORT) {
             throw new IllegalArgumentException("'" + host + "' port " + port + " is no address of a node");
         }
     }

@@ -56,7 +56,7 @@ public record Difference(Effect effect, int line, Set<PortRange> ports) {
                 .flatMap(word -> PORTS.matcher(word).results())
                 .map(found -> List.of(found.group(1), found.group(found.group(2) == null ? 1 : 2)))
                 .map(ends -> ends.stream().map(Integer::valueOf).sorted().toList())
-                .filter(ends -> ends.getFirst() > 0 && ends.getLast() <= 65_535)
+                .filter(ends -> ends.getFirst() > 0 && ends.getLast() <= PortRange.MAX_PORT)
                 .forEach(ends -> ports.add(new PortRange(ends.getFirst(), ends.getLast())));
         if (ports.isEmpty()) {
             services.stream()

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
+import io.weir.model.ProxyOption;
 import io.weir.config.importer.Difference.Effect;
 import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
@@ -186,6 +187,6 @@ final class Draft {
 
     /** Within the range of Weir's timeouts. */
     static String seconds(long millis) {
-        return String.valueOf(Math.clamp(Math.ceilDiv(millis, 1000), 1, 604_800));
+        return String.valueOf(Math.clamp(Math.ceilDiv(millis, 1000), 1, ProxyOption.MAX_TIMEOUT_SECONDS));
     }
 }

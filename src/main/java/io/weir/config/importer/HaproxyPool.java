@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
+import io.weir.model.ProxyOption;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -224,7 +225,7 @@ final class HaproxyPool {
             balance.ifPresent(line -> remarks.read(line, () -> balance(line, isHttp)));
             stickRule.ifPresent(line -> remarks.read(line, () -> persistence(line)));
             if (redispatches && retries > 0) {
-                pool.options.put("retries", String.valueOf(Math.min(retries, Pool.MAX_RETRIES)));
+                pool.options.put("retries", String.valueOf(Math.min(retries, ProxyOption.MAX_RETRIES)));
             }
         }
         if (stickRule.isEmpty()) {
@@ -286,7 +287,7 @@ final class HaproxyPool {
                 "timeout-sec",
                 expiring.map(line ->
                                 Draft.seconds(HaproxyReader.millis(line, line.word(line.words.indexOf("expire") + 1))))
-                        .orElse("604800"));
+                        .orElse(String.valueOf(ProxyOption.MAX_TIMEOUT_SECONDS)));
         if (expiring.isEmpty()) {
             remarks.differs(
                     rule,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
+import io.weir.model.Group;
 import io.weir.model.IpAddress;
 import io.weir.model.PortRange;
 import io.weir.model.Spelling;
@@ -293,7 +294,7 @@ final class KeepalivedPool {
                 .orElse(1);
         int servers = Math.ceilDiv((int) check.number(line, 1), lightest);
         if (servers > 1 && last("sorry_server").isPresent()) {
-            pool.options.put("min-targets", String.valueOf(Math.min(servers, 1024)));
+            pool.options.put("min-targets", String.valueOf(Math.min(servers, Group.MAX_TARGETS)));
             remarks.differs(line, "Weir counts servers, not weights, and those that are left serve beside the backup");
         } else {
             remarks.meaningless(line);

@@ -117,7 +117,7 @@ final class KeepalivedVirtualServers {
                     "the firewall's rules say which packets have this mark; write their addresses and ports in its place");
         }
         String port = entry.wordOr(at + 1, "0");
-        PortRange ports = port.equals("0") ? new PortRange(1, 65_535) : PortRange.of(entry.port(port));
+        PortRange ports = port.equals("0") ? new PortRange(1, PortRange.MAX_PORT) : PortRange.of(entry.port(port));
         return addresses(entry, entry.word(at)).stream()
                 .map(address -> new ImportedListener(entry, address, ports, protocol, ""))
                 .toList();

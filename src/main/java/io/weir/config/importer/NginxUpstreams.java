@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
+import io.weir.model.ProxyOption;
 import io.weir.config.importer.Difference.Effect;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -175,7 +176,7 @@ final class NginxUpstreams {
 
     /** nginx learns of a dead server from its clients' connections, and takes those to the next one. */
     private void failover(Pool pool, Use use, Set<String> breakers) {
-        int retries = Math.min((use.tries() == 0 ? pool.servers.size() : use.tries()) - 1, Pool.MAX_RETRIES);
+        int retries = Math.min((use.tries() == 0 ? pool.servers.size() : use.tries()) - 1, ProxyOption.MAX_RETRIES);
         boolean hasBackups = pool.servers.stream().anyMatch(server -> server.isBackup);
         if (use.isUdp()) {
             remarks.differs(

@@ -9,7 +9,6 @@ import java.util.Map;
 /** A backend of HAProxy, an upstream of nginx, or the real servers of keepalived. Pools are equal only to themselves. */
 final class Pool {
 
-    static final int MAX_RETRIES = 15;
 
     final Directive origin;
     final List<Server> servers = new ArrayList<>();

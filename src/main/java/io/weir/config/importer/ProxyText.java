@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
+import io.weir.model.Target;
 import io.weir.config.importer.Difference.Effect;
 import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
@@ -382,7 +383,7 @@ final class ProxyText {
         }
         keys.putAll(address(server));
         if (weight >= 0) {
-            keys.put("weight", String.valueOf(Math.min(weight, 65_535)));
+            keys.put("weight", String.valueOf(Math.min(weight, Target.MAX_WEIGHT)));
         }
         if (server.isBackup) {
             keys.put("backup", "true");

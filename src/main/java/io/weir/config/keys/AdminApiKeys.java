@@ -12,7 +12,6 @@ import java.util.Optional;
 /** The keys of {@code :admin-api}. */
 final class AdminApiKeys {
 
-    private static final int MIN_KEY = 8;
 
     private static final Structure<Tls> TLS = Structure.of("write a map of :cert and :key", keys -> {
         String allowed = "write the path of a PEM file as a string";
@@ -38,8 +37,8 @@ final class AdminApiKeys {
                 listener.key("bind", "address to listen on; one that is not loopback needs a key")
                         .optional(Kind.address(), AdminApi::bind),
                 listener.key("port", "TCP port").optional(Kind.port(), AdminApi::port),
-                keys.key("api-key", "what a caller must show, at least " + MIN_KEY + " characters")
-                        .maybe(Kind.secret("an api-key", MIN_KEY), "none", AdminApi::apiKey),
+                keys.key("api-key", "what a caller must show, at least " + AdminApi.MIN_KEY_LENGTH + " characters")
+                        .maybe(Kind.secret("an api-key", AdminApi.MIN_KEY_LENGTH), "none", AdminApi::apiKey),
                 keys.key("api-key-file", "a file that holds it instead")
                         .maybe(Kind.path(), "none", AdminApi::apiKeyFile),
                 keys.key("read-only-key-file", "a file that holds a key that may only read")

@@ -1,5 +1,7 @@
 package io.weir.config.keys;
 
+import io.weir.model.Proxy;
+import io.weir.model.PortRange;
 import io.weir.config.schema.HostName;
 import io.weir.config.schema.Keys;
 import io.weir.config.schema.Kind;
@@ -80,7 +82,7 @@ public final class ClusterKeys {
 
     private static Kind<Optional<String>> nodeId() {
         String auto = "auto";
-        Kind<String> text = Kind.text("[A-Za-z0-9._-]{1,64}", "node ids are 1 to 64 of A-Z a-z 0-9 . _ -, or \"auto\"");
+        Kind<String> text = Kind.text(Proxy.NAME_PATTERN, "node ids are 1 to 64 of A-Z a-z 0-9 . _ -, or \"auto\"");
         return Kind.of(
                 value -> text.read(value).map(id -> Optional.of(id).filter(name -> !name.equals(auto))),
                 id -> id.orElse(auto),
@@ -155,7 +157,7 @@ public final class ClusterKeys {
             return address(text);
         }
         String port = text.substring(colon + 1);
-        if (!port.matches("[1-9][0-9]{0,4}") || Integer.parseInt(port) > 65535) {
+        if (!port.matches("[1-9][0-9]{0,4}") || Integer.parseInt(port) > PortRange.MAX_PORT) {
             throw new IllegalArgumentException("'" + port + "' is no port");
         }
         return new Seed(HostName.parse(text.substring(0, colon)), Integer.parseInt(port));

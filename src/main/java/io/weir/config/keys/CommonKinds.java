@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.keys;
 
+import io.weir.model.Proxy;
 import io.weir.config.schema.Kind;
 import io.weir.model.ProxyOption;
 import java.time.Duration;
@@ -11,7 +12,7 @@ import java.util.Optional;
 final class CommonKinds {
 
     static final String NAMES = "names are 1 to 64 of A-Z a-z 0-9 . _ -";
-    static final Kind<String> NAME = Kind.text("[A-Za-z0-9._-]{1,64}", NAMES);
+    static final Kind<String> NAME = Kind.text(Proxy.NAME_PATTERN, NAMES);
     static final Kind<Duration> TIMEOUT = Kind.seconds(1, ProxyOption.MAX_TIMEOUT_SECONDS);
 
     private CommonKinds() {}

@@ -54,13 +54,13 @@ public final class ListenKeys {
      * The data path holds 65,536 listeners on single ports and as many on ranges. Interfaces and ports multiply, so a small
      * file can name millions. They are refused before an object is made for each.
      */
-    public static final int MAX_LISTENERS = 2 * 65_536;
+    public static final int MAX_LISTENERS = 2 * Listen.MAX_LISTENERS;
 
     private ListenKeys() {}
 
     public static String tooMany(long listeners) {
         return listeners
-                + " listeners are too many: the data path holds 65536 on single ports and 65536 on ranges; each"
+                + " listeners are too many: the data path holds " + Listen.MAX_LISTENERS + " on single ports and " + Listen.MAX_LISTENERS + " on ranges; each"
                 + " protocol counts, and without an :address each interface";
     }
 

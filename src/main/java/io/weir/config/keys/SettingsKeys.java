@@ -155,7 +155,7 @@ public final class SettingsKeys {
     private static Drains drains(Keys<Drains> keys) {
         return new Drains(
                 keys.key("default-drain-timeout-ms", "a drain ends after this time; connections that are left go on")
-                        .optional(Kind.millis(1000, 3_600_000), Drains::timeout),
+                        .optional(Kind.millis(1000, Drains.MAX_TIMEOUT_MS), Drains::timeout),
                 keys.key("drain-check-interval-ms", "how often the connections left are counted")
                         .optional(Kind.millis(100, 60_000), Drains::checkInterval));
     }

@@ -31,7 +31,7 @@ public final class TargetKeys {
     private static final Duration DNS_REFRESH = Duration.ofSeconds(30);
 
     private static final Kind<Integer> PORT = Kind.port();
-    private static final Kind<Integer> WEIGHT = Kind.whole("weights are", 0, 65535);
+    private static final Kind<Integer> WEIGHT = Kind.whole("weights are", 0, Target.MAX_WEIGHT);
     private static final int EQUAL_WEIGHT = 100;
 
     private static final Kind<Integer> CONNECTIONS = Kind.whole("connections are", 1, 16_777_216);

@@ -1,5 +1,7 @@
 package io.weir.config.schema;
 
+import io.weir.model.ServerName;
+import io.weir.model.PortRange;
 import io.weir.model.IpAddress;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -8,7 +10,6 @@ import org.jspecify.annotations.Nullable;
 /** Checks DNS names by RFC 1123. The underscore is allowed, too, because names of services use it. */
 public final class HostName {
 
-    private static final int MAX_LENGTH = 253;
     private static final Pattern LABEL = Pattern.compile("[A-Za-z0-9_]([A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?");
 
     private static final Pattern HEADER =
@@ -24,7 +25,7 @@ public final class HostName {
     public static String parse(String text) {
         String name = text.endsWith(".") ? text.substring(0, text.length() - 1) : text;
         String[] labels = name.split("\\.", -1);
-        boolean good = name.length() <= MAX_LENGTH && !labels[labels.length - 1].matches("[0-9]+");
+        boolean good = name.length() <= ServerName.MAX_LENGTH && !labels[labels.length - 1].matches("[0-9]+");
         for (String label : labels) {
             good &= LABEL.matcher(label).matches();
         }
@@ -54,6 +55,6 @@ public final class HostName {
     }
 
     private static boolean isPort(@Nullable String digits) {
-        return digits == null || (Integer.parseInt(digits) >= 1 && Integer.parseInt(digits) <= 65_535);
+        return digits == null || (Integer.parseInt(digits) >= 1 && Integer.parseInt(digits) <= PortRange.MAX_PORT);
     }
 }

@@ -1,5 +1,7 @@
 package io.weir.config.schema;
 
+import io.weir.model.AdminApi;
+import io.weir.model.PortRange;
 import io.weir.config.edn.Edn;
 import io.weir.config.edn.Excerpt;
 import io.weir.model.AdvisingException;
@@ -63,7 +65,7 @@ public interface Kind<T> extends Reader<T> {
     }
 
     static Kind<Integer> port() {
-        return whole("ports are", 1, 65535);
+        return whole("ports are", 1, PortRange.MAX_PORT);
     }
 
     /** Milliseconds. */
@@ -124,7 +126,7 @@ public interface Kind<T> extends Reader<T> {
      */
     static Kind<String> secret(String what, int shortest) {
         String allowed = what + " is a string of at least " + shortest + " characters without blanks";
-        String pattern = "[\\x21-\\x7e]{" + shortest + ",4096}";
+        String pattern = "[\\x21-\\x7e]{" + shortest + "," + AdminApi.MAX_KEY_LENGTH + "}";
         Reader<String> reader = value -> {
             if (!(value.edn() instanceof Edn.Text text)) {
                 return value.refuse("found no string; " + allowed);

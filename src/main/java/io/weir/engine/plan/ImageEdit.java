@@ -1,5 +1,6 @@
 package io.weir.engine.plan;
 
+import io.weir.model.Listen;
 import io.weir.engine.RefusedException;
 import io.weir.engine.RefusedException.Reason;
 import io.weir.engine.facts.State;
@@ -38,7 +39,7 @@ import java.util.stream.Stream;
 record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
 
     /** Entries of the service and route maps (bpf/abi/maps.h). */
-    private static final int SERVICES = 65_536;
+    private static final int SERVICES = Listen.MAX_LISTENERS;
 
     private static final int ROUTES = 262_144;
 
