@@ -172,8 +172,6 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
                 ":sni-routes [{:sni-hostname \"%s\" %s}]"
                         .formatted(Service.ROUTED_NAME, route(service, proxy, Route.BY_NAME));
             case HELLO_TIMEOUT -> ":hello-timeout-ms " + HELLO_TIMEOUT_MS;
-            case REJECT_NO_NAME -> ":when-no-name :reject";
-            case HASHED_PERSISTENCE -> ":session-persistence true";
             case STORED_PERSISTENCE ->
                 ":session-persistence {:timeout-sec 300 :group \"%s\" %s}"
                         .formatted(
@@ -182,28 +180,14 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
             case CIRCUIT_BREAKER ->
                 ":circuit-breaker {:enabled true :reset-timeout-ms 2000 :min-requests 2 :error-threshold %d}"
                         .formatted(service.has(SMALL_BACKLOG) || service.has(SERVER_RESETS) ? 200 : 2);
-            case REJECT_NO_TARGET -> ":when-no-target :reject";
-            case HAIRPIN -> ":hairpin true";
             // The other services name lo among their interfaces.
             case CLIENTS_ON_NODES -> service.number() % 2 == 0 ? ":local-clients true" : "";
             case SOURCE_ADDRESSES ->
                 ":source-addresses "
                         + strings(Stream.of(Family.values())
                                 .map(service.sourceAddresses().getFirst()::text));
-            case PROXY_V1 -> ":proxy-protocol :v1";
-            case PROXY_V2 -> ":proxy-protocol :v2";
-            case IPIP -> ":encapsulation :ipip";
-            case GUE -> ":encapsulation :gue :gue-port 6080";
-            case ANNOUNCE_WHEN_HEALTHY -> ":announce :when-healthy";
             case ROUND_ROBIN, LEAST_CONNECTIONS -> ":algorithm :" + feature;
-            case SHORT_TIMEOUTS -> ":connection-timeout-sec 5 :udp-timeout-sec 2";
-            case MIN_TARGETS -> ":min-targets 2";
-            case ALL_BACKUPS -> ":use-backups :all";
-            case NO_FAILBACK -> ":failback false";
-            case RETRIES -> ":retries 2";
-            case RESET_UNHEALTHY -> ":on-unhealthy :reset";
-            case NOTIFY -> ":notify \"notify\"";
-            default -> "";
+            default -> feature.keys;
         };
     }
 

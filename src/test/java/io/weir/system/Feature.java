@@ -56,31 +56,31 @@ enum Feature {
     SOURCE_ROUTE(Kind.OPTION),
     SNI(Kind.OPTION),
     HELLO_TIMEOUT(Kind.OPTION),
-    REJECT_NO_NAME(Kind.OPTION),
-    HASHED_PERSISTENCE(Kind.OPTION),
+    REJECT_NO_NAME(Kind.OPTION, ":when-no-name :reject"),
+    HASHED_PERSISTENCE(Kind.OPTION, ":session-persistence true"),
     STORED_PERSISTENCE(Kind.OPTION),
     PERSISTENCE_PREFIX(Kind.OPTION),
     CIRCUIT_BREAKER(Kind.OPTION),
-    REJECT_NO_TARGET(Kind.OPTION),
-    HAIRPIN(Kind.OPTION),
+    REJECT_NO_TARGET(Kind.OPTION, ":when-no-target :reject"),
+    HAIRPIN(Kind.OPTION, ":hairpin true"),
     SOURCE_ADDRESSES(Kind.OPTION),
-    PROXY_V1(Kind.OPTION),
-    PROXY_V2(Kind.OPTION),
-    IPIP(Kind.OPTION),
-    GUE(Kind.OPTION),
-    ANNOUNCE_WHEN_HEALTHY(Kind.OPTION),
+    PROXY_V1(Kind.OPTION, ":proxy-protocol :v1"),
+    PROXY_V2(Kind.OPTION, ":proxy-protocol :v2"),
+    IPIP(Kind.OPTION, ":encapsulation :ipip"),
+    GUE(Kind.OPTION, ":encapsulation :gue :gue-port 6080"),
+    ANNOUNCE_WHEN_HEALTHY(Kind.OPTION, ":announce :when-healthy"),
     ROUND_ROBIN(Kind.OPTION),
     LEAST_CONNECTIONS(Kind.OPTION),
-    SHORT_TIMEOUTS(Kind.OPTION),
+    SHORT_TIMEOUTS(Kind.OPTION, ":connection-timeout-sec 5 :udp-timeout-sec 2"),
     BACKUP(Kind.OPTION),
-    MIN_TARGETS(Kind.OPTION),
-    ALL_BACKUPS(Kind.OPTION),
-    NO_FAILBACK(Kind.OPTION),
-    RETRIES(Kind.OPTION),
-    RESET_UNHEALTHY(Kind.OPTION),
+    MIN_TARGETS(Kind.OPTION, ":min-targets 2"),
+    ALL_BACKUPS(Kind.OPTION, ":use-backups :all"),
+    NO_FAILBACK(Kind.OPTION, ":failback false"),
+    RETRIES(Kind.OPTION, ":retries 2"),
+    RESET_UNHEALTHY(Kind.OPTION, ":on-unhealthy :reset"),
     ALLOW(Kind.OPTION),
     DENY(Kind.OPTION),
-    NOTIFY(Kind.OPTION),
+    NOTIFY(Kind.OPTION, ":notify \"notify\""),
     HOST_NAMES(Kind.OPTION),
     WEIGHTS(Kind.OPTION),
     TARGET_NAMES(Kind.OPTION),
@@ -137,8 +137,16 @@ enum Feature {
 
     final Kind kind;
 
+    /** The proxy keys that select this feature, if they are constant. {@link Configuration} writes all others. */
+    final String keys;
+
     Feature(Kind kind) {
+        this(kind, "");
+    }
+
+    Feature(Kind kind, String keys) {
         this.kind = kind;
+        this.keys = keys;
     }
 
     /** The features without which this one is refused or has no effect. */

@@ -47,7 +47,7 @@ class SystemScenariosTest {
         });
         for (String table : Set.copyOf(TABLES.values())) {
             assertThat(KeyTable.all().get(table).stream().map(row -> table + " " + row.key()))
-                    .as("a new key needs a Feature, and its text in Configuration")
+                    .as("a new key needs a Feature")
                     .isNotEmpty()
                     .isSubsetOf(used);
         }

@@ -239,25 +239,6 @@ final class ServiceTable {
     }
 
     private static int bit(ServiceOptions.Flag flag) {
-        return switch (flag) {
-            case ROUTES -> ServiceAbi.SERVICE_ROUTES;
-            case PERSISTENT -> ServiceAbi.SERVICE_PERSISTENT;
-            case PICK_UP -> ServiceAbi.SERVICE_PICK_UP;
-            case SAME_PORT -> ServiceAbi.SERVICE_SAME_PORT;
-            case REJECT -> ServiceAbi.SERVICE_REJECT;
-            case SNI -> ServiceAbi.SERVICE_SNI;
-            case REJECT_UNNAMED -> ServiceAbi.SERVICE_REJECT_UNNAMED;
-            case FULL_NAT -> ServiceAbi.SERVICE_FULL_NAT;
-            case DSR -> ServiceAbi.SERVICE_DSR;
-            case TUNNEL -> ServiceAbi.SERVICE_TUNNEL;
-            case HAIRPIN -> ServiceAbi.SERVICE_HAIRPIN;
-            case PROXY_V1 -> ServiceAbi.SERVICE_PROXY_V1;
-            case PROXY_V2 -> ServiceAbi.SERVICE_PROXY_V2;
-            case LOCAL -> ServiceAbi.SERVICE_LOCAL;
-            case TURNS -> ServiceAbi.SERVICE_TURNS;
-            case LEAST -> ServiceAbi.SERVICE_LEAST;
-            case STORED -> ServiceAbi.SERVICE_STORED;
-            case ACCESS -> ServiceAbi.SERVICE_ACCESS;
-        };
+        return 1 << flag.ordinal();
     }
 }

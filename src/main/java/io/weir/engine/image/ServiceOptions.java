@@ -45,7 +45,7 @@ public record ServiceOptions(
     /** A silent client that will be rejected may take longer: browsers open connections long before they use them. */
     private static final Duration HELLO_TIMEOUT_BEFORE_REJECT = Duration.ofSeconds(30);
 
-    /** {@code enum service_flag}. */
+    /** {@code enum service_flag}, in the order of its bits. Pinned maps store them, so add new flags at the end. */
     public enum Flag {
         ROUTES,
         PERSISTENT,

@@ -1,5 +1,6 @@
 package io.weir.dataplane.abi;
 
+import io.weir.engine.image.ServiceOptions;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -103,6 +104,10 @@ class AbiCheckTest {
         Map<String, Long> constants = new HashMap<>();
         SUBJECTS.forEach(subject -> numbers(subject, "", constants));
         constants.keySet().removeAll(SIZES);
+        for (ServiceOptions.Flag flag : ServiceOptions.Flag.values()) {
+            long bit = 1L << flag.ordinal();
+            assertThat(constants.computeIfAbsent("SERVICE_" + flag, _ -> bit)).as("%s", flag).isEqualTo(bit);
+        }
         numbers(type("io.weir.engine.plan.PortBits"), "PORT_", constants);
         constants.keySet().removeAll(Set.of("PORT_LISTENER", "PORT_TARGET")); // both protocols
         Stream.of(FlowState.values()).forEach(state -> constants.put("FLOW_" + state, (long) state.ordinal()));
