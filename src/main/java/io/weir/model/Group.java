@@ -61,6 +61,13 @@ public record Group(List<Target> targets) {
         return new Group(AnnotatedList.of(targets, own, Set.of()));
     }
 
+    /** Returns a copy with other targets. Those that stay keep their options, and stay optional if they were. */
+    public Group withTargets(List<Target> others) {
+        Map<Destination, TargetOptions> kept = new HashMap<>(options());
+        kept.keySet().retainAll(others.stream().map(Target::destination).collect(Collectors.toSet()));
+        return new Group(others, kept).withOptional(optional());
+    }
+
     @Override
     public boolean equals(Object other) {
         return other instanceof Group group

@@ -70,6 +70,15 @@ public record Listen(
         return address.isEmpty() && (attached().isLocal() || interfaces.isEmpty());
     }
 
+    /** Returns a copy with other interfaces and the same addresses. */
+    public Listen withInterfaces(List<String> names) {
+        return new Listen(
+                AnnotatedList.of(names, new Attached(attached().furtherAddresses(), isLocal()), Attached.NONE),
+                ports,
+                address,
+                protocols);
+    }
+
     /** This listener for these VIPs, or without any for every address of this host. */
     public Listen withAddresses(List<IpAddress> vips) {
         Attached attached = new Attached(vips.stream().distinct().skip(1).toList(), vips.isEmpty());

@@ -113,9 +113,9 @@ public final class HealthProber implements AutoCloseable {
 
         void follow(Probe other) {
             if (!other.equals(probe)) {
-                probe = other;
                 track = track.under(other.check());
             }
+            probe = other; // also if it is equal, because a probe keeps its version of the proxy in memory
         }
     }
 

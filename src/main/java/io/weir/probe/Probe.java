@@ -9,6 +9,7 @@ import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
 import io.weir.model.ProxyProtocol;
 import io.weir.model.Target;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -42,27 +43,34 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
         return new Probe(address, name, target.healthCheck().orElse(defaults));
     }
 
-    /** This check by the way of the proxy's connections. A port that none of them goes to is another service's, and is asked plainly. */
+    /**
+     * Returns this check as the proxy's clients would connect: with its PROXY header, and to its VIP in direct server return. A
+     * check of a port that the proxy does not use belongs to another service, and connects directly.
+     */
     public Probe behind(Proxy proxy) {
+        List<Integer> codes = AnnotatedList.of(check.expectedCodes(), List.of(proxy), List.of());
+        return new Probe(target, name, check.withCodes(codes));
+    }
+
+    /** Derived from the argument of {@link #behind}, which is a hidden field: see {@link AnnotatedList}. */
+    ClientPath way() {
+        List<Proxy> behind = AnnotatedList.note(check.expectedCodes(), List.of());
+        Optional<Proxy> proxy = behind.stream().findFirst();
+        ClientPath path =
+                proxy.filter(this::followsClientsOf).map(ClientPath::of).orElse(ClientPath.PLAIN);
+        ProxyProtocol version =
+                proxy.flatMap(own -> own.option(ProxyOption.PROXY_PROTOCOL)).orElse(ProxyProtocol.V1);
+        return check.proxyProtocol()
+                .map(sends -> path.withHeader(sends ? Optional.of(version) : Optional.empty()))
+                .orElse(path);
+    }
+
+    private boolean followsClientsOf(Proxy proxy) {
         int port = place().port();
         boolean isServed = target.hasPort()
                 ? port == target.port()
                 : proxy.listen().ports().stream().anyMatch(ports -> ports.contains(port));
-        ClientPath way = isServed || check.type() == Type.COMMAND ? ClientPath.of(proxy) : ClientPath.PLAIN;
-        return with(check.proxyProtocol().isPresent() ? way.withHeader(proxy.option(ProxyOption.PROXY_PROTOCOL)) : way);
-    }
-
-    /** It is kept in an {@link AnnotatedList}, because this record is released. */
-    ClientPath way() {
-        ClientPath way = AnnotatedList.note(check.expectedCodes(), ClientPath.PLAIN);
-        return check.proxyProtocol()
-                .map(sends ->
-                        way.withHeader(sends ? Optional.of(way.header().orElse(ProxyProtocol.V1)) : Optional.empty()))
-                .orElse(way);
-    }
-
-    private Probe with(ClientPath way) {
-        return new Probe(target, name, check.withCodes(AnnotatedList.of(check.expectedCodes(), way, ClientPath.PLAIN)));
+        return isServed || check.type() == Type.COMMAND;
     }
 
     boolean hasTls() {

@@ -5,14 +5,10 @@ import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.engine.RefusedException;
 import io.weir.model.Desired;
-import io.weir.model.Destination;
 import io.weir.model.Group;
 import io.weir.model.Proxy;
 import io.weir.model.Target;
-import io.weir.model.TargetOptions;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
@@ -57,11 +53,7 @@ record OneTargetRoutes(ManagedNode node) {
                         "a proxy has 1 to " + Group.MAX_TARGETS + " targets, and '" + name + "' would have "
                                 + next.size());
             }
-            Map<Destination, TargetOptions> options =
-                    new HashMap<>(proxy.defaultGroup().options());
-            options.keySet().retainAll(next.stream().map(Target::destination).toList());
-            Proxy changed = proxy.withDefaultGroup(
-                    new Group(next, options).withOptional(proxy.defaultGroup().optional()));
+            Proxy changed = proxy.withDefaultGroup(proxy.defaultGroup().withTargets(next));
             return new Desired(
                     before.proxies().stream()
                             .map(one -> one.name().equals(name) ? changed : one)

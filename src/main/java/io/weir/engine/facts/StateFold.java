@@ -203,7 +203,7 @@ public final class StateFold {
             if (target.destination().text().equalsIgnoreCase(set.target())
                     || group.options(target).name().equals(Optional.of(set.target()))) {
                 targets.set(i, new Target(target.destination(), set.weight(), target.healthCheck()));
-                return new Group(targets, group.options()).withOptional(group.optional());
+                return group.withTargets(targets);
             }
         }
         throw new RefusedException(

@@ -51,9 +51,7 @@ public final class HostListeners {
         if (listen.addresses().size() > 1) {
             return listen.addresses().stream().flatMap(vip -> resolved(listen.withAddresses(List.of(vip)), networks));
         }
-        Listen found =
-                new Listen(listen.interfacesAmong(networks), listen.ports(), listen.address(), listen.protocols());
-        return Stream.of(listen.isLocal() ? found.withAddresses(List.of()) : found);
+        return Stream.of(listen.withInterfaces(listen.interfacesAmong(networks)));
     }
 
     /** Of all listeners. */
