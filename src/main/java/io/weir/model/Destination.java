@@ -5,6 +5,9 @@ import java.time.Duration;
 /** The place of a target: an address, or a host name that is resolved to addresses. */
 public sealed interface Destination {
 
+    /** The longest DNS name, in characters (RFC 1035, section 2.3.4). */
+    int MAX_HOST_LENGTH = 253;
+
     /** 1 to 65535; 0: the port that the client asked for. */
     int port();
 

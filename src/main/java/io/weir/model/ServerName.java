@@ -9,9 +9,7 @@ import java.util.stream.Collectors;
 /** Turns the name of an SNI route, as a person types it, into the one that clients send (RFC 6066, section 3). */
 final class ServerName {
 
-    /** The longest DNS name, in characters (RFC 1035, section 2.3.4). */
-    public static final int MAX_LENGTH = 253;
-
+    private static final int MAX_LENGTH = Destination.MAX_HOST_LENGTH;
     private static final int MAX_LABEL = 63;
     private static final int MAX_QUOTED = 60;
 

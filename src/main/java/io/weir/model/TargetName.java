@@ -12,7 +12,8 @@ public record TargetName(String text) {
                     IpAddress.parse(text.replaceFirst("^\\[(.*)]$", "$1")).toString()));
         } catch (IllegalArgumentException noAddress) {
             return Optional.of(new TargetName(text))
-                    .filter(_ -> text.matches("(?=[^:]*[A-Za-z_-]|[0-9]+$)[A-Za-z0-9._-]{1," + ServerName.MAX_LENGTH + "}(:[0-9]{1,5})?"));
+                    .filter(_ -> text.matches("(?=[^:]*[A-Za-z_-]|[0-9]+$)[A-Za-z0-9._-]{1,"
+                            + Destination.MAX_HOST_LENGTH + "}(:[0-9]{1,5})?"));
         }
     }
 

@@ -11,7 +11,6 @@ public final class WebOrigin {
     private static final Pattern ORIGIN = Pattern.compile(
             "(?<scheme>https?)://(?<host>\\[[0-9a-f:.]+]|[^\\s/?#@:*,\\[\\]\\\\]+)(:0*(?<port>[1-9][0-9]{0,4}))?/*");
 
-
     private WebOrigin() {}
 
     /**

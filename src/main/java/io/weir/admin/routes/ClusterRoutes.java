@@ -1,6 +1,5 @@
 package io.weir.admin.routes;
 
-import io.weir.model.ControlPlane;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.views.ClusterViews;
@@ -10,6 +9,7 @@ import io.weir.admin.views.ClusterViews.ClusterView;
 import io.weir.api.Cluster;
 import io.weir.api.ClusterNode;
 import io.weir.api.SyncResult;
+import io.weir.model.ControlPlane;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
 import io.weir.model.Settings;
@@ -88,8 +88,8 @@ final class ClusterRoutes {
         String text = fields.requiredText("target", "write " + TargetRoutes.TARGET);
         String fact = fields.oneOf("fact", FACTS);
         String why = fields.text("why", "write a text").orElse("said by hand");
-        Optional<Duration> timeout =
-                fields.whole("timeout-ms", 1_000, ControlPlane.Drains.MAX_TIMEOUT_MS).map(Duration::ofMillis);
+        Optional<Duration> timeout = fields.whole("timeout-ms", 1_000, ControlPlane.Drains.MAX_TIMEOUT_MS)
+                .map(Duration::ofMillis);
         fields.close();
         ProxyRoutes.require(node, proxy);
         ProxyTarget target = new ProxyTarget(proxy, TargetRoutes.target(text));

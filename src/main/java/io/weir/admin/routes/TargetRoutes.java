@@ -1,6 +1,5 @@
 package io.weir.admin.routes;
 
-import io.weir.model.ControlPlane;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.views.TargetViews;
@@ -12,6 +11,7 @@ import io.weir.api.DrainReport;
 import io.weir.api.TargetHealth;
 import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.model.ControlPlane;
 import io.weir.model.Endpoint;
 import io.weir.model.MappedList;
 import io.weir.model.ProxyTarget;
@@ -168,8 +168,8 @@ final class TargetRoutes {
         Fields fields = request.fields();
         String text = fields.requiredText("target", "write " + TARGETS);
         Optional<String> proxy = fields.text("proxy", "write the name of a proxy");
-        Optional<Duration> timeout =
-                fields.whole("timeout-ms", 1_000, ControlPlane.Drains.MAX_TIMEOUT_MS).map(Duration::ofMillis);
+        Optional<Duration> timeout = fields.whole("timeout-ms", 1_000, ControlPlane.Drains.MAX_TIMEOUT_MS)
+                .map(Duration::ofMillis);
         fields.close();
         List<Endpoint> targets = targets(text, proxy);
         // The end of a drain is an event.

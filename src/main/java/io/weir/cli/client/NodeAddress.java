@@ -1,6 +1,5 @@
 package io.weir.cli.client;
 
-import io.weir.model.PortRange;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ControlCharacters;
@@ -9,6 +8,7 @@ import io.weir.model.AdminApi;
 import io.weir.model.IpAddress;
 import io.weir.model.KeyFile;
 import io.weir.model.NodeLocation;
+import io.weir.model.PortRange;
 import io.weir.model.Problems;
 import java.io.IOException;
 import java.net.URI;

@@ -1,6 +1,5 @@
 package io.weir.cli.commands;
 
-import io.weir.model.ControlPlane;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -9,6 +8,7 @@ import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.DrainRows;
+import io.weir.model.ControlPlane;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;

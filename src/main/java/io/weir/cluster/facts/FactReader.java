@@ -1,12 +1,12 @@
 package io.weir.cluster.facts;
 
-import io.weir.model.Proxy;
 import io.weir.cluster.facts.FactFrame.AgedFact;
 import io.weir.cluster.facts.FactFrame.Count;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
 import io.weir.model.Plural;
+import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Decision;
 import io.weir.policy.HybridTime;

@@ -1,7 +1,7 @@
 package io.weir.cluster.link;
 
-import io.weir.model.Proxy;
 import io.weir.model.NodeId;
+import io.weir.model.Proxy;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;

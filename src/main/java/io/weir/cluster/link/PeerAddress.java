@@ -1,7 +1,7 @@
 package io.weir.cluster.link;
 
-import io.weir.model.PortRange;
 import io.weir.model.Cluster.Seed;
+import io.weir.model.PortRange;
 import java.net.InetSocketAddress;
 
 /**

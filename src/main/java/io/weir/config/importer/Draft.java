@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
-import io.weir.model.ProxyOption;
 import io.weir.config.importer.Difference.Effect;
 import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
+import io.weir.model.ProxyOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;

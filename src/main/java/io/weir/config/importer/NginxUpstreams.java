@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
-import io.weir.model.ProxyOption;
 import io.weir.config.importer.Difference.Effect;
+import io.weir.model.ProxyOption;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

@@ -9,7 +9,6 @@ import java.util.Map;
 /** A backend of HAProxy, an upstream of nginx, or the real servers of keepalived. Pools are equal only to themselves. */
 final class Pool {
 
-
     final Directive origin;
     final List<Server> servers = new ArrayList<>();
     /** What Weir sets for a whole proxy, by its key. */

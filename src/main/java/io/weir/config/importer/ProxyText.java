@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
-import io.weir.model.Target;
 import io.weir.config.importer.Difference.Effect;
 import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import io.weir.model.PortRange;
+import io.weir.model.Target;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
-import io.weir.model.ServerName;
+import io.weir.model.Destination;
 import io.weir.model.IpAddress;
 import java.util.Locale;
 import java.util.Map;
@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 /** A target, as far as it has been read. */
 final class Server {
 
-    private static final Pattern HOST = Pattern.compile("[A-Za-z0-9_.-]{1," + ServerName.MAX_LENGTH + "}");
+    private static final Pattern HOST = Pattern.compile("[A-Za-z0-9_.-]{1," + Destination.MAX_HOST_LENGTH + "}");
 
     final Directive origin;
     String name = "";

@@ -12,7 +12,6 @@ import java.util.Optional;
 /** The keys of {@code :admin-api}. */
 final class AdminApiKeys {
 
-
     private static final Structure<Tls> TLS = Structure.of("write a map of :cert and :key", keys -> {
         String allowed = "write the path of a PEM file as a string";
         var certificate =

@@ -1,7 +1,5 @@
 package io.weir.config.keys;
 
-import io.weir.model.Proxy;
-import io.weir.model.PortRange;
 import io.weir.config.schema.HostName;
 import io.weir.config.schema.Keys;
 import io.weir.config.schema.Kind;
@@ -14,6 +12,8 @@ import io.weir.model.Cluster.Seed;
 import io.weir.model.Cluster.Sync;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
+import io.weir.model.PortRange;
+import io.weir.model.Proxy;
 import java.util.Optional;
 import java.util.OptionalInt;
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.keys;
 
-import io.weir.model.Proxy;
 import io.weir.config.schema.Kind;
+import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
 import java.time.Duration;
 import java.util.List;

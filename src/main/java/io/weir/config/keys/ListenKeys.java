@@ -60,7 +60,8 @@ public final class ListenKeys {
 
     public static String tooMany(long listeners) {
         return listeners
-                + " listeners are too many: the data path holds " + Listen.MAX_LISTENERS + " on single ports and " + Listen.MAX_LISTENERS + " on ranges; each"
+                + " listeners are too many: the data path holds " + Listen.MAX_LISTENERS + " on single ports and "
+                + Listen.MAX_LISTENERS + " on ranges; each"
                 + " protocol counts, and without an :address each interface";
     }
 

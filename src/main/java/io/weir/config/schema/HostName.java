@@ -1,8 +1,8 @@
 package io.weir.config.schema;
 
-import io.weir.model.ServerName;
-import io.weir.model.PortRange;
+import io.weir.model.Destination;
 import io.weir.model.IpAddress;
+import io.weir.model.PortRange;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +25,7 @@ public final class HostName {
     public static String parse(String text) {
         String name = text.endsWith(".") ? text.substring(0, text.length() - 1) : text;
         String[] labels = name.split("\\.", -1);
-        boolean good = name.length() <= ServerName.MAX_LENGTH && !labels[labels.length - 1].matches("[0-9]+");
+        boolean good = name.length() <= Destination.MAX_HOST_LENGTH && !labels[labels.length - 1].matches("[0-9]+");
         for (String label : labels) {
             good &= LABEL.matcher(label).matches();
         }

@@ -1,13 +1,13 @@
 package io.weir.config.schema;
 
-import io.weir.model.AdminApi;
-import io.weir.model.PortRange;
 import io.weir.config.edn.Edn;
 import io.weir.config.edn.Excerpt;
+import io.weir.model.AdminApi;
 import io.weir.model.AdvisingException;
 import io.weir.model.IpAddress;
 import io.weir.model.MappedList;
 import io.weir.model.Plural;
+import io.weir.model.PortRange;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,6 +1,5 @@
 package io.weir.engine.plan;
 
-import io.weir.model.Listen;
 import io.weir.engine.RefusedException;
 import io.weir.engine.RefusedException.Reason;
 import io.weir.engine.facts.State;
@@ -17,6 +16,7 @@ import io.weir.engine.image.SharedMap;
 import io.weir.engine.plan.Ids.GroupKind;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
+import io.weir.model.Listen;
 import io.weir.model.PortRange;
 import io.weir.model.Protocol;
 import io.weir.model.Settings;

@@ -1,10 +1,10 @@
 package io.weir.dataplane.abi;
 
-import io.weir.engine.image.ServiceOptions;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.weir.engine.DataplaneException;
+import io.weir.engine.image.ServiceOptions;
 import io.weir.linux.bpf.Btf;
 import io.weir.stats.Failure;
 import io.weir.stats.HelloOutcome;
@@ -106,7 +106,9 @@ class AbiCheckTest {
         constants.keySet().removeAll(SIZES);
         for (ServiceOptions.Flag flag : ServiceOptions.Flag.values()) {
             long bit = 1L << flag.ordinal();
-            assertThat(constants.computeIfAbsent("SERVICE_" + flag, _ -> bit)).as("%s", flag).isEqualTo(bit);
+            assertThat(constants.computeIfAbsent("SERVICE_" + flag, _ -> bit))
+                    .as("%s", flag)
+                    .isEqualTo(bit);
         }
         numbers(type("io.weir.engine.plan.PortBits"), "PORT_", constants);
         constants.keySet().removeAll(Set.of("PORT_LISTENER", "PORT_TARGET")); // both protocols
