@@ -9,7 +9,7 @@ import io.weir.cluster.facts.LocalChecks;
 import io.weir.engine.Conditions;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
-import io.weir.engine.facts.Event.PeerNews;
+import io.weir.engine.facts.ClusterUpdate;
 import io.weir.engine.loop.Engine;
 import io.weir.engine.loop.Outbox;
 import io.weir.model.Cluster;
@@ -48,7 +48,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
 
     private final FactExchange exchange;
     private volatile Optional<Membership> membership = Optional.empty();
-    private volatile Consumer<PeerNews> engine = _ -> {};
+    private volatile Consumer<ClusterUpdate> engine = _ -> {};
     private volatile LocalChecks checks = LocalChecks.NONE;
     private volatile Supplier<Conditions> conditions = () -> Conditions.NONE;
     private volatile boolean closed;

@@ -11,6 +11,7 @@ import io.weir.config.ConfigException;
 import io.weir.config.ConfigFile;
 import io.weir.config.ConfigParts;
 import io.weir.engine.RefusedException;
+import io.weir.engine.facts.ClusterUpdate;
 import io.weir.engine.facts.Event;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
@@ -156,7 +157,7 @@ public final class Rig implements AutoCloseable {
 
     /** Makes drains wait until these nodes have reported their connections. */
     public void waitFor(NodeId... peers) {
-        engine.tell(new Event.PeerNews(
+        engine.tell(new ClusterUpdate(
                 new NodeId("lb-1"), Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Optional.of(Set.of(peers))));
     }
 

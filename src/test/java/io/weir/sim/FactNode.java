@@ -7,6 +7,7 @@ import io.weir.cluster.facts.FactKey;
 import io.weir.cluster.facts.FactNetwork;
 import io.weir.cluster.facts.LocalChecks;
 import io.weir.engine.Conditions;
+import io.weir.engine.facts.ClusterUpdate;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Event.Command;
 import io.weir.engine.loop.FoldingNode;
@@ -106,7 +107,7 @@ final class FactNode implements Process {
                 readClock());
     }
 
-    private void tell(Event.PeerNews news) {
+    private void tell(ClusterUpdate news) {
         hasMail = true;
         engine.tell(news);
     }

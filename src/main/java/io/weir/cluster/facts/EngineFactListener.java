@@ -1,7 +1,7 @@
 package io.weir.cluster.facts;
 
-import io.weir.engine.facts.Event.PeerNews;
-import io.weir.engine.facts.Event.PeerNews.PeersCounted;
+import io.weir.engine.facts.ClusterUpdate;
+import io.weir.engine.facts.ClusterUpdate.PeersCounted;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.HybridTime;
@@ -23,7 +23,7 @@ import java.util.function.Function;
  * @param checks this node's health checks
  */
 public record EngineFactListener(
-        NodeId self, Function<NodeId, String> names, Consumer<PeerNews> engine, LocalChecks checks)
+        NodeId self, Function<NodeId, String> names, Consumer<ClusterUpdate> engine, LocalChecks checks)
         implements FactListener {
 
     @Override
@@ -40,19 +40,19 @@ public record EngineFactListener(
                 case SharedFact.Forced override -> forced.put(key.target(), override);
             }
         });
-        engine.accept(new PeerNews(
+        engine.accept(new ClusterUpdate(
                 self, health, circuits, drains, forced, Map.of(), Map.of(), Optional.empty(), Set.of(), names));
     }
 
     @Override
     public void participants(Set<NodeId> peers) {
-        engine.accept(new PeerNews(self, Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Optional.of(peers)));
+        engine.accept(new ClusterUpdate(self, Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Optional.of(peers)));
     }
 
     @Override
     public void drainCounts(ProxyTarget target, HybridTime drain, Map<NodeId, Long> connections) {
         Map<ProxyTarget, PeersCounted> counts = Map.of(target, new PeersCounted(drain, connections));
-        engine.accept(new PeerNews(self, Map.of(), Map.of(), Map.of(), counts, Map.of(), Optional.empty()));
+        engine.accept(new ClusterUpdate(self, Map.of(), Map.of(), Map.of(), counts, Map.of(), Optional.empty()));
     }
 
     @Override
@@ -62,7 +62,7 @@ public record EngineFactListener(
 
     @Override
     public void unshared(Set<Kind> kinds) {
-        engine.accept(PeerNews.without(self, kinds));
+        engine.accept(ClusterUpdate.without(self, kinds));
     }
 
     @Override

@@ -72,9 +72,13 @@ final class ConditionCopies {
     }
 
     static <K, V> Map<K, V> plus(Map<K, V> map, K key, V value) {
-        Map<K, V> more = new HashMap<>(map);
-        more.put(key, value);
-        return more;
+        return merged(map, Map.of(key, value));
+    }
+
+    static <K, V> Map<K, V> merged(Map<K, V> earlier, Map<K, V> later) {
+        Map<K, V> all = new HashMap<>(earlier);
+        all.putAll(later);
+        return all;
     }
 
     static <K, V> Map<K, V> minus(Map<K, V> map, K key) {

@@ -1,9 +1,6 @@
 package io.weir.engine.facts;
 
 import io.weir.engine.Conditions;
-import io.weir.model.CircuitBreaker;
-import io.weir.model.Desired;
-import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Circuit;
 import io.weir.policy.Decision;
@@ -71,7 +68,7 @@ public final class Decisions {
         Map<ProxyTarget, Boolean> now = after.conditions().forced();
         Map<ProxyTarget, Optional<Boolean>> changes = new TreeMap<>();
         for (ProxyTarget target : differing(before.forced(), now)) {
-            if (after.desired().isPresent() && breaker(target, after).isPresent()) {
+            if (after.desired().isPresent() && isConfigured(target, after)) {
                 changes.put(target, Optional.ofNullable(now.get(target)));
             }
         }
@@ -104,21 +101,16 @@ public final class Decisions {
         boolean isHeld = before instanceof Circuit.Open open && open.held();
         boolean isClosed = after instanceof Circuit.Closed && !(before instanceof Circuit.Closed);
         return isClosed
-                ? breaker(target, state)
-                        .filter(breaker -> isHeld || breaker.enabled())
-                        .map(_ -> new Decision.Closed(target))
+                        && isConfigured(target, state)
+                        && (isHeld || state.breaker(target).enabled())
+                ? Optional.of(new Decision.Closed(target))
                 : Optional.empty();
     }
 
-    /** Empty when the target is not configured. */
-    private static Optional<CircuitBreaker> breaker(ProxyTarget target, State state) {
-        Desired desired = state.desired().orElseThrow();
-        Optional<Proxy> proxy = desired.proxies().stream()
-                .filter(known -> known.name().equals(target.proxy()))
-                .findFirst();
-        return proxy.filter(known ->
-                        TargetEndpoints.endpoints(known, state.observed()).anyMatch(target.endpoint()::equals))
-                .map(known -> Adjustment.breaker(known, desired));
+    private static boolean isConfigured(ProxyTarget target, State state) {
+        return !TargetEndpoints.find(
+                        state.requireDesired(), Optional.of(target.proxy()), target.endpoint(), state.observed())
+                .isEmpty();
     }
 
     private static Optional<Decision> drain(ProxyTarget target, Optional<Drain> before, Optional<Drain> after) {

@@ -16,18 +16,13 @@ import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import io.weir.policy.Circuit;
 import io.weir.policy.HealthTrack;
-import io.weir.policy.HybridTime;
 import io.weir.policy.SharedFact;
-import io.weir.policy.SharedFact.Kind;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
-import java.util.function.Predicate;
 
 /** Everything that can change what the data path should hold. */
 public sealed interface Event {
@@ -167,7 +162,7 @@ public sealed interface Event {
     }
 
     /** What was decided elsewhere or earlier. The peers are not told of the changes that it makes. */
-    sealed interface ExternalFact extends Fact {}
+    sealed interface ExternalFact extends Fact permits Restored, ClusterUpdate {}
 
     /**
      * What an earlier process knew. Comes before the first configuration.
@@ -234,13 +229,8 @@ public sealed interface Event {
         @Override
         public Fact after(Fact earlier) {
             NamesResolved before = (NamesResolved) earlier;
-            return new NamesResolved(merged(before.addresses, addresses), merged(before.former, former));
-        }
-
-        private static <K, V> Map<K, V> merged(Map<K, V> earlier, Map<K, V> later) {
-            Map<K, V> all = new HashMap<>(earlier);
-            all.putAll(later);
-            return all;
+            return new NamesResolved(
+                    ConditionCopies.merged(before.addresses, addresses), ConditionCopies.merged(before.former, former));
         }
     }
 
@@ -265,130 +255,7 @@ public sealed interface Event {
 
         @Override
         public Fact after(Fact earlier) {
-            Map<ProxyTarget, Optional<Checked>> all = new HashMap<>(((HealthChanged) earlier).targets);
-            all.putAll(targets);
-            return new HealthChanged(all);
-        }
-    }
-
-    /**
-     * Changed facts of the whole cluster.
-     *
-     * @param self this node, whose own facts come back too
-     * @param counts of connections that peers have left on drained targets
-     * @param connections this node has on targets that are drained now; the engine counts them itself
-     * @param draining peers whose connections drains wait for; empty: as before
-     * @param unshared kinds of facts that are no longer shared, or were not shared for a while: earlier ones are forgotten first
-     * @param names what people call each node
-     */
-    record PeerNews(
-            NodeId self,
-            Map<ProxyTarget, SharedFact.Health> health,
-            Map<ProxyTarget, SharedFact.Circuit> circuits,
-            Map<ProxyTarget, SharedFact.Drain> drains,
-            Map<ProxyTarget, SharedFact.Forced> forced,
-            Map<ProxyTarget, PeersCounted> counts,
-            Map<ProxyTarget, Long> connections,
-            Optional<Set<NodeId>> draining,
-            Set<Kind> unshared,
-            Function<NodeId, String> names)
-            implements ExternalFact {
-
-        /** Without forced health, and with all kinds still shared. */
-        public PeerNews(
-                NodeId self,
-                Map<ProxyTarget, SharedFact.Health> health,
-                Map<ProxyTarget, SharedFact.Circuit> circuits,
-                Map<ProxyTarget, SharedFact.Drain> drains,
-                Map<ProxyTarget, PeersCounted> counts,
-                Map<ProxyTarget, Long> connections,
-                Optional<Set<NodeId>> draining) {
-            this(self, health, circuits, drains, Map.of(), counts, connections, draining, Set.of(), NodeId::name);
-        }
-
-        /** Forgets all earlier facts of these kinds. */
-        public static PeerNews without(NodeId self, Set<Kind> unshared) {
-            return new PeerNews(
-                    self,
-                    Map.of(),
-                    Map.of(),
-                    Map.of(),
-                    Map.of(),
-                    Map.of(),
-                    Map.of(),
-                    Optional.empty(),
-                    unshared,
-                    NodeId::name);
-        }
-
-        public PeerNews {
-            unshared = Set.copyOf(unshared);
-            health = Map.copyOf(health);
-            circuits = Map.copyOf(circuits);
-            drains = Map.copyOf(drains);
-            forced = Map.copyOf(forced);
-            counts = Map.copyOf(counts);
-            connections = Map.copyOf(connections);
-            draining = draining.map(Set::copyOf);
-        }
-
-        /** @param drain the drain that they were counted for */
-        public record PeersCounted(HybridTime drain, Map<NodeId, Long> connections) {
-            public PeersCounted {
-                connections = Map.copyOf(connections);
-            }
-        }
-
-        @Override
-        public Fact after(Fact earlier) {
-            PeerNews before = (PeerNews) earlier;
-            Set<Kind> forgotten = new HashSet<>(before.unshared);
-            forgotten.addAll(unshared);
-            return new PeerNews(
-                    self,
-                    both(Kind.HEALTH, before.health, health),
-                    both(Kind.CIRCUIT, before.circuits, circuits),
-                    both(Kind.DRAIN, before.drains, drains),
-                    both(Kind.FORCED, before.forced, forced),
-                    both(Kind.DRAIN, before.counts, counts),
-                    connections,
-                    draining.or(() -> before.draining),
-                    forgotten,
-                    health.isEmpty() && circuits.isEmpty() ? before.names : names);
-        }
-
-        private <V> Map<ProxyTarget, V> both(Kind kind, Map<ProxyTarget, V> earlier, Map<ProxyTarget, V> later) {
-            if (unshared.contains(kind)) {
-                return later;
-            }
-            Map<ProxyTarget, V> all = new HashMap<>(earlier);
-            all.putAll(later);
-            return all;
-        }
-
-        /** The facts about these targets only. */
-        PeerNews only(Predicate<ProxyTarget> known) {
-            return new PeerNews(
-                    self,
-                    only(health, known),
-                    only(circuits, known),
-                    only(drains, known),
-                    only(forced, known),
-                    only(counts, known),
-                    connections,
-                    draining,
-                    unshared,
-                    names);
-        }
-
-        private static <V> Map<ProxyTarget, V> only(Map<ProxyTarget, V> all, Predicate<ProxyTarget> known) {
-            Map<ProxyTarget, V> some = new HashMap<>(all);
-            some.keySet().removeIf(known.negate());
-            return some;
-        }
-
-        public PeerNews counting(Map<ProxyTarget, Long> other) {
-            return new PeerNews(self, health, circuits, drains, forced, counts, other, draining, unshared, names);
+            return new HealthChanged(ConditionCopies.merged(((HealthChanged) earlier).targets, targets));
         }
     }
 

@@ -3,6 +3,7 @@ package io.weir.engine.facts;
 
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.Snapshot.TargetStatus;
+import io.weir.model.Cluster;
 import io.weir.model.Group;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
@@ -98,14 +99,10 @@ public final class Failovers {
 
     /** One node that alone cannot reach a target must not take it from all others. */
     private boolean hasFailedForAll(ProxyTarget target) {
+        Cluster.Sync sync =
+                state.requireDesired().settings().control().cluster().sync();
         boolean decidesAlone = state.drainingPeers().isEmpty()
-                || !state.desired()
-                        .orElseThrow()
-                        .settings()
-                        .control()
-                        .cluster()
-                        .sync()
-                        .health()
+                || !sync.health()
                 || state.conditions().forced().containsKey(target);
         return adjustment(target).hasFailed() && (decidesAlone || state.checks().isFailedForPeer(target))
                 || state.conditions().circuits().get(target) instanceof Circuit.Open;

@@ -55,7 +55,7 @@ final class HealthFold {
                 now);
     }
 
-    static State reported(State state, Event.PeerNews news, long now) {
+    static State reported(State state, ClusterUpdate news, long now) {
         CheckResults before = state.checks();
         Map<ProxyTarget, Report> changed = new HashMap<>();
         news.health().forEach((target, fact) -> {

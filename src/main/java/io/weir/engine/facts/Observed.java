@@ -55,12 +55,7 @@ public record Observed(
     /** The map itself if nothing changed. */
     private static Map<String, List<IpAddress>> merged(
             Map<String, List<IpAddress>> before, Map<String, List<IpAddress>> more) {
-        if (before.entrySet().containsAll(more.entrySet())) {
-            return before;
-        }
-        Map<String, List<IpAddress>> all = new HashMap<>(before);
-        all.putAll(more);
-        return all;
+        return before.entrySet().containsAll(more.entrySet()) ? before : ConditionCopies.merged(before, more);
     }
 
     /** The interfaces on which a proxy listens at present. */

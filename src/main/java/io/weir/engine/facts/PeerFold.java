@@ -3,8 +3,7 @@ package io.weir.engine.facts;
 import io.weir.engine.Conditions;
 import io.weir.engine.facts.PeerFacts.Elsewhere;
 import io.weir.model.CircuitBreaker;
-import io.weir.model.Desired;
-import io.weir.model.Proxy;
+import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Circuit;
 import io.weir.policy.Drain;
@@ -22,16 +21,23 @@ final class PeerFold {
 
     private PeerFold() {}
 
-    static State folded(State state, Event.PeerNews news, long now) {
+    static State folded(State state, ClusterUpdate news, long now) {
         State next = news.draining()
                 .map(peers -> state.with(state.peers().withDraining(peers)))
                 .orElse(state);
         if (next.desired().isEmpty()) {
             return next;
         }
-        next = UnsharedFacts.forgotten(next, news, now);
+        for (SharedFact.Kind kind : news.unshared()) {
+            next = switch (kind) {
+                case HEALTH -> HealthFold.withoutReports(next, now);
+                case CIRCUIT -> withoutPeerCircuits(next, news.self());
+                case DRAIN -> withoutPeerDrains(next, news.self(), now);
+                case FORCED -> next; // FactExchange releases the peers' overrides
+            };
+        }
         Set<ProxyTarget> present = ConfiguredTargets.of(next.desired().get(), next.observed());
-        Event.PeerNews known = news.only(present::contains);
+        ClusterUpdate known = news.only(present::contains);
         next = HealthFold.reported(next, known, now);
         next = forced(next, known);
         next = circuits(next, known, now);
@@ -39,7 +45,39 @@ final class PeerFold {
         return counts(next, known);
     }
 
-    private static State forced(State state, Event.PeerNews news) {
+    private static State withoutPeerCircuits(State state, NodeId self) {
+        Map<ProxyTarget, Circuit> own = new HashMap<>(state.conditions().circuits());
+        state.peers().circuits().forEach((target, fact) -> {
+            if (fact.open() && !fact.node().equals(self)) {
+                own.remove(target);
+            }
+        });
+        return state.with(state.conditions().withCircuits(own))
+                .with(state.peers().withCircuits(Map.of()));
+    }
+
+    private static State withoutPeerDrains(State state, NodeId self, long now) {
+        Map<ProxyTarget, Drain> drains = new HashMap<>(state.conditions().drains());
+        state.peers().drains().forEach((target, elsewhere) -> {
+            if (elsewhere.drain().isDrained()
+                    && !elsewhere.drain().began().node().equals(self)) {
+                undrain(drains, target, now);
+            }
+        });
+        return withDrains(state, drains, Map.of());
+    }
+
+    private static void undrain(Map<ProxyTarget, Drain> drains, ProxyTarget target, long now) {
+        drains.computeIfPresent(
+                target, (_, drain) -> drain.on(new Drain.Event.Undrain(), now).state());
+    }
+
+    private static State withDrains(State state, Map<ProxyTarget, Drain> drains, Map<ProxyTarget, Elsewhere> known) {
+        return state.with(state.conditions().withDrains(drains))
+                .with(state.peers().withDrains(known));
+    }
+
+    private static State forced(State state, ClusterUpdate news) {
         if (news.forced().isEmpty()) {
             return state;
         }
@@ -50,14 +88,14 @@ final class PeerFold {
         return state.with(state.conditions().withForced(forced));
     }
 
-    private static State circuits(State state, Event.PeerNews news, long now) {
+    private static State circuits(State state, ClusterUpdate news, long now) {
         Map<ProxyTarget, SharedFact.Circuit> known = new HashMap<>(state.peers().circuits());
         Conditions conditions = state.conditions();
         for (Map.Entry<ProxyTarget, SharedFact.Circuit> entry : news.circuits().entrySet()) {
             ProxyTarget target = entry.getKey();
             SharedFact.Circuit fact = entry.getValue();
             if (!fact.equals(known.put(target, fact))) {
-                CircuitBreaker breaker = breaker(target, state.desired().orElseThrow());
+                CircuitBreaker breaker = state.breaker(target);
                 Circuit before = conditions.circuits().getOrDefault(target, Circuit.CLOSED);
                 conditions = TargetFold.with(conditions, target, before.on(event(fact, news), breaker, now), now);
             }
@@ -67,7 +105,7 @@ final class PeerFold {
                 : state.with(conditions).with(state.peers().withCircuits(known));
     }
 
-    private static Circuit.Event event(SharedFact.Circuit fact, Event.PeerNews news) {
+    private static Circuit.Event event(SharedFact.Circuit fact, ClusterUpdate news) {
         if (!fact.open()) {
             return new Circuit.Event.PeerClosed(fact.node());
         }
@@ -77,15 +115,7 @@ final class PeerFold {
         return new Circuit.Event.PeerOpened(fact.held(), why);
     }
 
-    private static CircuitBreaker breaker(ProxyTarget target, Desired desired) {
-        return desired.proxies().stream()
-                .filter(proxy -> proxy.name().equals(target.proxy()))
-                .findFirst()
-                .map((Proxy proxy) -> Adjustment.breaker(proxy, desired))
-                .orElse(CircuitBreaker.DEFAULT);
-    }
-
-    private static State drains(State state, Event.PeerNews news, long now) {
+    private static State drains(State state, ClusterUpdate news, long now) {
         Map<ProxyTarget, Elsewhere> known = new HashMap<>(state.peers().drains());
         Map<ProxyTarget, Drain> drains = new HashMap<>(state.conditions().drains());
         news.drains().forEach((target, fact) -> {
@@ -94,9 +124,7 @@ final class PeerFold {
                     .orElse(false);
             if (!fact.isDrained()) {
                 known.put(target, new Elsewhere(fact, Map.of()));
-                drains.computeIfPresent(
-                        target,
-                        (_, drain) -> drain.on(new Drain.Event.Undrain(), now).state());
+                undrain(drains, target, now);
             } else if (!isSame) {
                 known.put(target, new Elsewhere(fact, Map.of()));
                 Drain.Event.Start start = new Drain.Event.Start(
@@ -109,13 +137,10 @@ final class PeerFold {
                         (drain, _) -> drain.on(start, now).state()); // refused if the target is drained already
             }
         });
-        return known.equals(state.peers().drains())
-                ? state
-                : state.with(state.conditions().withDrains(drains))
-                        .with(state.peers().withDrains(known));
+        return known.equals(state.peers().drains()) ? state : withDrains(state, drains, known);
     }
 
-    private static State counts(State state, Event.PeerNews news) {
+    private static State counts(State state, ClusterUpdate news) {
         Map<ProxyTarget, Elsewhere> known = new HashMap<>(state.peers().drains());
         Map<ProxyTarget, Drain> drains = new HashMap<>(state.conditions().drains());
         news.counts().forEach((target, counted) -> {
@@ -129,9 +154,6 @@ final class PeerFold {
                 drains.computeIfPresent(target, (_, drain) -> drain.joined(joined));
             }
         });
-        return known.equals(state.peers().drains())
-                ? state
-                : state.with(state.conditions().withDrains(drains))
-                        .with(state.peers().withDrains(known));
+        return known.equals(state.peers().drains()) ? state : withDrains(state, drains, known);
     }
 }

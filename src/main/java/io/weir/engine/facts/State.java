@@ -2,6 +2,8 @@ package io.weir.engine.facts;
 
 import io.weir.engine.Conditions;
 import io.weir.engine.HealthStatus;
+import io.weir.engine.RefusedException;
+import io.weir.model.CircuitBreaker;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
@@ -75,6 +77,21 @@ public record State(
     /** Whether enough is known to say what the data path should hold. */
     public boolean isComplete() {
         return desired.isPresent() && links().isPresent();
+    }
+
+    /** @throws RefusedException if no configuration has been applied yet */
+    Desired requireDesired() {
+        return desired.orElseThrow(() ->
+                new RefusedException(RefusedException.Reason.NOT_CONFIGURED, "no configuration has been applied yet"));
+    }
+
+    /** The circuit breaker settings that apply to a target. */
+    CircuitBreaker breaker(ProxyTarget target) {
+        return requireDesired().proxies().stream()
+                .filter(proxy -> proxy.name().equals(target.proxy()))
+                .findFirst()
+                .map(proxy -> Adjustment.breaker(proxy, requireDesired()))
+                .orElse(CircuitBreaker.DEFAULT);
     }
 
     public Optional<Map<String, Event.Link>> links() {

@@ -7,6 +7,7 @@ import io.weir.model.ControlPlane.RateLimits;
 import io.weir.model.Desired;
 import io.weir.model.Group;
 import io.weir.model.Proxy;
+import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import io.weir.model.SourceRoute.Source;
 import io.weir.model.Target;
@@ -15,6 +16,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /** {@code state' = fold(state, event, now)}: applies an event, or refuses a command that contradicts the state. */
@@ -27,29 +30,28 @@ public final class StateFold {
         return switch (event) {
             case Event.Apply apply -> applied(state, apply.desired());
             case Event.Replace replace -> applied(state, withInterfaces(replace.desired(), state));
-            case Event.AddProxy add -> changed(state, proxies -> add(proxies, ListFiles.resolved(add.proxy(), state)));
-            case Event.RemoveProxy remove -> changed(state, proxies -> without(proxies, remove.name()));
+            case Event.AddProxy add -> changed(state, proxies -> proxies.add(ListFiles.resolved(add.proxy(), state)));
+            case Event.RemoveProxy remove ->
+                changed(state, proxies -> proxies.remove(position(proxies, remove.name())));
             case Event.AddRoute add ->
-                replaced(state, add.proxy(), proxy -> proxy.withSourceRoutes(plus(proxy, add.route())));
-            case Event.RemoveRoute remove ->
-                replaced(state, remove.proxy(), proxy -> proxy.withSourceRoutes(minus(proxy, remove.source())));
-            case Event.ReplaceTargets replace ->
-                replaced(state, replace.proxy(), proxy -> regrouped(proxy, replace.route(), replace.group()));
+                replaced(state, add.proxy(), proxy -> withRoutes(proxy, routes -> routes.add(add.route())));
+            case Event.RemoveRoute(String name, Source source) ->
+                replaced(state, name, proxy -> withRoutes(proxy, routes -> routes.remove(position(proxy, source))));
+            case Event.ReplaceTargets(String name, Optional<Source> route, Group group) ->
+                replaced(state, name, proxy -> regrouped(proxy, route, _ -> group));
             case Event.SetWeight set -> replaced(state, set.proxy(), proxy -> reweighted(proxy, set));
-            case Event.AddSniRoute add -> replaced(state, add.proxy(), proxy -> SniRouteFold.added(proxy, add));
-            case Event.ReplaceSniRoute replace ->
-                replaced(state, replace.proxy(), proxy -> SniRouteFold.replaced(proxy, replace));
-            case Event.ReplaceSniTargets replace ->
-                replaced(
-                        state,
-                        replace.proxy(),
-                        proxy -> SniRouteFold.regrouped(proxy, replace.hostname(), _ -> replace.group()));
-            case Event.RemoveSniRoute remove ->
-                replaced(state, remove.proxy(), proxy -> SniRouteFold.removed(proxy, remove));
+            case Event.AddSniRoute(String name, SniRoute route) ->
+                replaced(state, name, proxy -> withSniRoutes(proxy, routes -> routes.add(route)));
+            case Event.ReplaceSniRoute(String name, SniRoute route) ->
+                replaced(state, name, proxy -> withSniRoute(proxy, route.hostname(), _ -> route));
+            case Event.ReplaceSniTargets(String name, String hostname, Group group) ->
+                replaced(state, name, proxy -> withSniRoute(proxy, hostname, route -> route.withGroup(group)));
+            case Event.RemoveSniRoute(String name, String host) ->
+                replaced(state, name, proxy -> withSniRoutes(proxy, routes -> routes.remove(position(proxy, host))));
             case Event.AttachInterfaces attach -> attached(state, attach.names());
             case Event.DetachInterfaces detach -> detached(state, detach.names());
             case Event.EnableStatistics statistics -> {
-                Desired desired = desired(state);
+                Desired desired = state.requireDesired();
                 yield state.with(
                         new Desired(desired.proxies(), desired.settings().withStatsEnabled(statistics.enabled())));
             }
@@ -57,7 +59,7 @@ public final class StateFold {
             case Event.ClearRateLimits _ -> limited(state, limits -> RateLimits.NONE);
 
             case Event.Restored restored -> State.of(restored, state.observed());
-            case Event.PeerNews news -> PeerFold.folded(state, news, now);
+            case ClusterUpdate news -> PeerFold.folded(state, news, now);
             case Event.ForceHealth force -> state.with(TargetFold.forced(state, force));
             case Event.StartDrain start -> TargetFold.drained(state, start, now);
             case Event.Undrain undrain -> state.with(TargetFold.undrained(state, undrain, now));
@@ -105,95 +107,82 @@ public final class StateFold {
         return next;
     }
 
-    private static State changed(State state, UnaryOperator<List<Proxy>> change) {
-        Desired desired = desired(state);
-        Desired next = new Desired(change.apply(desired.proxies()), desired.settings());
+    private static State changed(State state, Consumer<List<Proxy>> edit) {
+        Desired desired = state.requireDesired();
+        Desired next = new Desired(edited(desired.proxies(), edit), desired.settings());
         return state.with(ConfigValidation.checked(next, state));
     }
 
     private static State replaced(State state, String name, UnaryOperator<Proxy> change) {
-        return changed(state, proxies -> {
-            List<Proxy> result = new ArrayList<>(proxies);
-            result.set(position(proxies, name), change.apply(proxies.get(position(proxies, name))));
-            return result;
-        });
+        return changed(state, proxies -> replace(proxies, position(proxies, name), change));
     }
 
     private static State limited(State state, UnaryOperator<RateLimits> change) {
-        Desired desired = desired(state);
+        Desired desired = state.requireDesired();
         ControlPlane control = desired.settings().control();
         ControlPlane changed = control.withRateLimits(change.apply(control.rateLimits()));
         return state.with(new Desired(desired.proxies(), desired.settings().withControl(changed)));
     }
 
-    private static Desired desired(State state) {
-        return state.desired()
-                .orElseThrow(
-                        () -> new RefusedException(Reason.NOT_CONFIGURED, "no configuration has been applied yet"));
+    private static Proxy withRoutes(Proxy proxy, Consumer<List<SourceRoute>> edit) {
+        return proxy.withSourceRoutes(edited(proxy.sourceRoutes(), edit));
     }
 
-    private static List<Proxy> add(List<Proxy> proxies, Proxy proxy) {
-        List<Proxy> result = new ArrayList<>(proxies);
-        result.add(proxy);
-        return result;
+    private static Proxy withSniRoutes(Proxy proxy, Consumer<List<SniRoute>> edit) {
+        return proxy.withSniRoutes(edited(proxy.sniRoutes(), edit));
     }
 
-    private static List<Proxy> without(List<Proxy> proxies, String name) {
-        List<Proxy> result = new ArrayList<>(proxies);
-        result.remove(position(proxies, name));
-        return result;
+    private static Proxy withSniRoute(Proxy proxy, String hostname, UnaryOperator<SniRoute> change) {
+        return withSniRoutes(proxy, routes -> replace(routes, position(proxy, hostname), change));
+    }
+
+    private static <T> List<T> edited(List<T> list, Consumer<List<T>> edit) {
+        List<T> copy = new ArrayList<>(list);
+        edit.accept(copy);
+        return copy;
+    }
+
+    private static <T> void replace(List<T> list, int position, UnaryOperator<T> change) {
+        list.set(position, change.apply(list.get(position)));
     }
 
     private static int position(List<Proxy> proxies, String name) {
-        for (int i = 0; i < proxies.size(); i++) {
-            if (proxies.get(i).name().equals(name)) {
-                return i;
-            }
-        }
-        throw RefusedException.unknownProxy(name);
-    }
-
-    private static List<SourceRoute> plus(Proxy proxy, SourceRoute route) {
-        List<SourceRoute> routes = new ArrayList<>(proxy.sourceRoutes());
-        routes.add(route);
-        return routes;
-    }
-
-    private static List<SourceRoute> minus(Proxy proxy, Source source) {
-        List<SourceRoute> routes = new ArrayList<>(proxy.sourceRoutes());
-        routes.remove(position(proxy, source));
-        return routes;
+        return position(
+                proxies, proxy -> proxy.name().equals(name), Reason.UNKNOWN_PROXY, "there is no proxy '" + name + "'");
     }
 
     private static int position(Proxy proxy, Source source) {
-        for (int i = 0; i < proxy.sourceRoutes().size(); i++) {
-            if (proxy.sourceRoutes().get(i).source().equals(source)) {
+        String missing = "proxy '" + proxy.name() + "' has no route for " + source.text();
+        return position(proxy.sourceRoutes(), route -> route.source().equals(source), Reason.UNKNOWN_ROUTE, missing);
+    }
+
+    private static int position(Proxy proxy, String hostname) {
+        String missing = "proxy '" + proxy.name() + "' has no SNI route for " + hostname;
+        return position(proxy.sniRoutes(), route -> route.hostname().equals(hostname), Reason.UNKNOWN_ROUTE, missing);
+    }
+
+    private static <T> int position(List<T> list, Predicate<T> isWanted, Reason reason, String missing) {
+        for (int i = 0; i < list.size(); i++) {
+            if (isWanted.test(list.get(i))) {
                 return i;
             }
         }
-        throw new RefusedException(
-                Reason.UNKNOWN_ROUTE, "proxy '" + proxy.name() + "' has no route for " + source.text());
+        throw new RefusedException(reason, missing);
     }
 
-    private static Proxy regrouped(Proxy proxy, Optional<Source> route, Group group) {
-        if (route.isEmpty()) {
-            return proxy.withDefaultGroup(group);
+    private static Proxy regrouped(Proxy proxy, Optional<Source> source, UnaryOperator<Group> change) {
+        if (source.isEmpty()) {
+            return proxy.withDefaultGroup(change.apply(proxy.defaultGroup()));
         }
-        int position = position(proxy, route.get());
-        List<SourceRoute> routes = new ArrayList<>(proxy.sourceRoutes());
-        SourceRoute before = routes.get(position);
-        routes.set(position, new SourceRoute(before.source(), group, before.sessionPersistence()));
-        return proxy.withSourceRoutes(routes);
+        UnaryOperator<SourceRoute> regroup =
+                route -> new SourceRoute(route.source(), change.apply(route.group()), route.sessionPersistence());
+        return withRoutes(proxy, routes -> replace(routes, position(proxy, source.get()), regroup));
     }
 
     private static Proxy reweighted(Proxy proxy, Event.SetWeight set) {
-        if (set.hostname().isPresent()) {
-            return SniRouteFold.regrouped(proxy, set.hostname().get(), group -> reweighted(group, set));
-        }
-        Group group = set.source()
-                .map(source -> proxy.sourceRoutes().get(position(proxy, source)).group())
-                .orElse(proxy.defaultGroup());
-        return regrouped(proxy, set.source(), reweighted(group, set));
+        return set.hostname().isPresent()
+                ? withSniRoute(proxy, set.hostname().get(), route -> route.withGroup(reweighted(route.group(), set)))
+                : regrouped(proxy, set.source(), group -> reweighted(group, set));
     }
 
     private static Group reweighted(Group group, Event.SetWeight set) {

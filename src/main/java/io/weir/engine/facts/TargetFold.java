@@ -137,12 +137,7 @@ final class TargetFold {
     static State drained(State state, Event.StartDrain start, long now) {
         List<ProxyTarget> targets = found(state, start.proxy(), start.target());
         Duration timeout = start.timeout()
-                .orElse(state.desired()
-                        .orElseThrow()
-                        .settings()
-                        .control()
-                        .drains()
-                        .timeout());
+                .orElse(state.requireDesired().settings().control().drains().timeout());
         Conditions conditions = drains(state, targets, (target, drain) -> {
             long connections = start.connections().getOrDefault(target.proxy(), 0L);
             Drain.Event.Start event =
@@ -202,19 +197,14 @@ final class TargetFold {
 
     static Conditions circuit(State state, Event.ForceCircuit force, long now) {
         List<ProxyTarget> targets = found(state, force.proxy(), force.target());
-        Desired desired = state.desired().orElseThrow();
         List<String> refusals = new ArrayList<>();
         Conditions conditions = state.conditions();
         for (ProxyTarget target : targets) {
-            CircuitBreaker breaker = desired.proxies().stream()
-                    .filter(proxy -> proxy.name().equals(target.proxy()))
-                    .findFirst()
-                    .map(proxy -> Adjustment.breaker(proxy, desired))
-                    .orElse(CircuitBreaker.DEFAULT);
+
             Transition<Circuit> to = conditions
                     .circuits()
                     .getOrDefault(target, Circuit.CLOSED)
-                    .on(force.action().event(), breaker, now);
+                    .on(force.action().event(), state.breaker(target), now);
             note(refusals, target, to);
             conditions = with(conditions, target, to, now);
             if (force.action() == Event.CircuitAction.RESET) { // a reset gives the target all of its weight at once
@@ -226,9 +216,7 @@ final class TargetFold {
     }
 
     private static List<ProxyTarget> found(State state, Optional<String> proxy, Endpoint endpoint) {
-        Desired desired = state.desired()
-                .orElseThrow(
-                        () -> new RefusedException(Reason.NOT_CONFIGURED, "no configuration has been applied yet"));
+        Desired desired = state.requireDesired();
         List<ProxyTarget> targets = TargetEndpoints.find(desired, proxy, endpoint, state.observed());
         if (targets.isEmpty()) {
             boolean unknownProxy = proxy.isPresent()

@@ -4,6 +4,7 @@ import io.weir.engine.image.Image.GroupKey;
 import io.weir.engine.image.Image.Slice;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -103,34 +104,27 @@ public final class ImageDiff {
 
     private <K, V> void puts(
             Map<K, V> before, Map<K, V> after, Comparator<? super K> order, BiFunction<K, V, Write> write) {
-        List<K> changed = new ArrayList<>();
+        changed(before, after).entrySet().stream()
+                .sorted(Map.Entry.comparingByKey(order))
+                .forEach(entry -> writes.add(write.apply(entry.getKey(), entry.getValue())));
+    }
+
+    /** The entries that are new or have another value. */
+    private static <K, V> Map<K, V> changed(Map<K, V> before, Map<K, V> after) {
+        Map<K, V> changed = new HashMap<>();
         SharedMap.without(after, before).forEach((key, value) -> {
             if (!value.equals(before.get(key))) {
-                changed.add(key);
+                changed.put(key, value);
             }
         });
-        changed.sort(order);
-        for (K key : changed) {
-            V value = after.get(key);
-            if (value != null) {
-                writes.add(write.apply(key, value));
-            }
-        }
+        return changed;
     }
 
     /** The groups that new or changed listeners and routes will use. */
     private Set<Integer> groupsOfNewUsers() {
         Set<Integer> groups = new HashSet<>();
-        SharedMap.without(image.services(), installed.services()).forEach((key, service) -> {
-            if (!service.equals(installed.services().get(key))) {
-                groups.add(service.group());
-            }
-        });
-        SharedMap.without(image.routes(), installed.routes()).forEach((key, route) -> {
-            if (!route.equals(installed.routes().get(key))) {
-                groups.add(route.group());
-            }
-        });
+        changed(installed.services(), image.services()).values().forEach(service -> groups.add(service.group()));
+        changed(installed.routes(), image.routes()).values().forEach(route -> groups.add(route.group()));
         return groups;
     }
 

@@ -35,7 +35,7 @@ public final class Engine implements AutoCloseable {
     private final Feed<Notice> notices = new Feed<>();
     private final Feed<List<RouteChange>> routes = new Feed<>();
     private final Mailbox mailbox = new Mailbox();
-    private final LatestSnapshot published = new LatestSnapshot();
+    private final SnapshotPublisher publisher = new SnapshotPublisher(notices, routes);
 
     /** Owned by the thread that runs the loop. */
     private final Reconciliation reconciliation;
@@ -49,12 +49,7 @@ public final class Engine implements AutoCloseable {
      */
     public Engine(
             Dataplane dataplane, ActiveFlows activeFlows, TargetCounters tallies, LongSupplier clock, Outbox outbox) {
-        this.reconciliation = new Reconciliation(
-                dataplane,
-                activeFlows,
-                tallies,
-                new SnapshotPublisher(published, notices, routes),
-                new PeerUpdates(outbox));
+        this.reconciliation = new Reconciliation(dataplane, activeFlows, tallies, publisher, outbox);
         this.clock = clock;
     }
 
@@ -86,12 +81,12 @@ public final class Engine implements AutoCloseable {
 
     /** The latest; immutable. */
     public Snapshot snapshot() {
-        return published.get();
+        return publisher.latest();
     }
 
     /** The state behind the latest snapshot, with what programs do not see; immutable. */
     public State state() {
-        return reconciliation.published();
+        return publisher.latestState();
     }
 
     /**
@@ -101,7 +96,7 @@ public final class Engine implements AutoCloseable {
      * @throws InterruptedException if the thread was interrupted while it waited
      */
     public Snapshot awaitAfter(long generation, Duration patience) throws InterruptedException {
-        return published.awaitAfter(generation, patience);
+        return publisher.awaitAfter(generation, patience);
     }
 
     public boolean isClosed() {
@@ -118,13 +113,8 @@ public final class Engine implements AutoCloseable {
         return lastTurn;
     }
 
-    /** Passes a notice on to subscribers. */
-    public void announce(Notice.VipNotice notice) {
-        notices.tell(notice);
-    }
-
-    /** Passes a notice about another node on to subscribers. */
-    public void announce(Notice.MemberNotice notice) {
+    /** Publishes a notice that does not come from the engine, such as a change of a VIP or a node. */
+    public void announce(Notice notice) {
         notices.tell(notice);
     }
 
@@ -174,11 +164,11 @@ public final class Engine implements AutoCloseable {
      * @return how many events it took
      */
     public int runOnce(long now) {
-        long generation = published.get().generation();
+        long generation = publisher.latest().generation();
         int taken = reconciliation.turn(mailbox, now);
         lastTurn = now;
-        if (published.get().generation() != generation) {
-            published.wake(); // wake observers after callers, who need the processor first
+        if (publisher.latest().generation() != generation) {
+            publisher.wake(); // wake observers after callers, who need the processor first
         }
         return taken;
     }
@@ -187,7 +177,7 @@ public final class Engine implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        published.wake();
+        publisher.wake();
         mailbox.close();
         Optional<Thread> running;
         synchronized (this) {

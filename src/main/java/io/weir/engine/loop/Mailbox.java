@@ -14,8 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 
 /** Events that wait for the engine's thread: at most 4,096 commands, and the latest fact of each kind. */
 final class Mailbox {
@@ -23,69 +21,52 @@ final class Mailbox {
     static final int CAPACITY = 4096;
 
     /** A command and its answer. */
-    record Letter(Command command, CompletableFuture<Snapshot> answer) {}
+    record PendingCommand(Command event, CompletableFuture<Snapshot> answer) {}
 
-    private final ReentrantLock lock = new ReentrantLock();
-    private final Condition filled = lock.newCondition();
-    private final Deque<Letter> letters = new ArrayDeque<>();
+    private final Deque<PendingCommand> commands = new ArrayDeque<>();
     private final Map<Class<? extends Fact>, Fact> facts = new LinkedHashMap<>();
     private boolean closed;
 
     /** The answer fails at once if the mailbox is full. */
-    CompletableFuture<Snapshot> put(Command command) {
-        CompletableFuture<Snapshot> answer = new CompletableFuture<>();
-        lock.lock();
-        try {
-            if (closed) {
-                answer.completeExceptionally(closed());
-            } else if (letters.size() >= CAPACITY) {
-                answer.completeExceptionally(
-                        new RefusedException(Reason.BUSY, CAPACITY + " commands wait already: try again later"));
-            } else {
-                letters.add(new Letter(command, answer));
-                filled.signal();
-            }
-        } finally {
-            lock.unlock();
+    synchronized CompletableFuture<Snapshot> put(Command command) {
+        if (closed) {
+            return CompletableFuture.failedFuture(closed());
         }
+        if (commands.size() >= CAPACITY) {
+            return CompletableFuture.failedFuture(
+                    new RefusedException(Reason.BUSY, CAPACITY + " commands wait already: try again later"));
+        }
+        CompletableFuture<Snapshot> answer = new CompletableFuture<>();
+        commands.add(new PendingCommand(command, answer));
+        notifyAll();
         return answer;
     }
 
-    void put(Fact fact) {
-        lock.lock();
-        try {
-            facts.merge(fact.getClass(), fact, (earlier, latest) -> latest.after(earlier));
-            filled.signal();
-        } finally {
-            lock.unlock();
-        }
+    synchronized void put(Fact fact) {
+        facts.merge(fact.getClass(), fact, (earlier, latest) -> latest.after(earlier));
+        notifyAll();
     }
 
-    List<Fact> takeFacts() {
-        lock.lock();
-        try {
-            List<Fact> taken = List.copyOf(facts.values());
-            facts.clear();
-            return taken;
-        } finally {
-            lock.unlock();
-        }
+    synchronized List<Fact> takeFacts() {
+        List<Fact> taken = List.copyOf(facts.values());
+        facts.clear();
+        return taken;
     }
 
     /**
      * Groups commands in their order. A command that may have to be undone is alone in its batch, so that no other command is
      * undone with it. Returns at least one batch.
      */
-    static List<List<Letter>> batches(List<Letter> letters) {
-        List<List<Letter>> batches = new ArrayList<>();
-        List<Letter> batch = new ArrayList<>();
-        for (Letter letter : letters) {
-            boolean alone = letter.command() instanceof Event.Replace;
+    static List<List<PendingCommand>> batches(List<PendingCommand> commands) {
+        List<List<PendingCommand>> batches = new ArrayList<>();
+        List<PendingCommand> batch = new ArrayList<>();
+        for (PendingCommand command : commands) {
+            boolean alone = command.event() instanceof Event.Replace;
             if (alone && !batch.isEmpty()) {
                 batches.add(batch);
                 batch = new ArrayList<>();
             }
-            batch.add(letter);
+            batch.add(command);
             if (alone) {
                 batches.add(batch);
                 batch = new ArrayList<>();
@@ -97,49 +78,32 @@ final class Mailbox {
         return batches;
     }
 
-    List<Letter> takeLetters(int most) {
-        lock.lock();
-        try {
-            List<Letter> taken = new ArrayList<>();
-            while (!letters.isEmpty() && taken.size() < most) {
-                taken.add(letters.remove());
-            }
-            return taken;
-        } finally {
-            lock.unlock();
+    synchronized List<PendingCommand> takeCommands(int limit) {
+        List<PendingCommand> taken = new ArrayList<>();
+        while (!commands.isEmpty() && taken.size() < limit) {
+            taken.add(commands.remove());
         }
+        return taken;
     }
 
     /**
-     * Waits until an event comes, the time is over, or the mailbox is closed.
+     * Waits until an event arrives, the timeout expires or the mailbox is closed. May return early.
      *
-     * @param letters whether a waiting command ends the wait
+     * @param takesCommands whether a command that is already queued ends the wait
      */
-    void await(long milliseconds, boolean letters) throws InterruptedException {
-        lock.lock();
-        try {
-            boolean empty = facts.isEmpty() && (!letters || this.letters.isEmpty());
-            if (empty && !closed) {
-                filled.await(milliseconds, TimeUnit.MILLISECONDS);
-            }
-        } finally {
-            lock.unlock();
+    synchronized void await(long milliseconds, boolean takesCommands) throws InterruptedException {
+        if (!closed && facts.isEmpty() && (!takesCommands || commands.isEmpty())) {
+            TimeUnit.MILLISECONDS.timedWait(this, milliseconds);
         }
     }
 
     /** Refuses waiting commands and all later ones. */
     void close() {
-        List<Letter> refused;
-        lock.lock();
-        try {
+        synchronized (this) {
             closed = true;
-            refused = List.copyOf(letters);
-            letters.clear();
-            filled.signal();
-        } finally {
-            lock.unlock();
+            notifyAll();
         }
-        refused.forEach(letter -> letter.answer().completeExceptionally(closed()));
+        takeCommands(CAPACITY).forEach(command -> command.answer().completeExceptionally(closed()));
     }
 
     static RefusedException closed() {

@@ -1,6 +1,6 @@
 package io.weir.engine.loop;
 
-import io.weir.engine.facts.Event;
+import io.weir.engine.facts.ClusterUpdate;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Decision;
 import java.util.List;
@@ -9,7 +9,7 @@ import java.util.Optional;
 
 /**
  * The port to the peers: this node's own decisions. The engine's thread calls it after each turn; it must not block. Facts of
- * peers arrive as {@link Event.PeerNews}.
+ * peers arrive as {@link ClusterUpdate}.
  */
 public interface Outbox {
 

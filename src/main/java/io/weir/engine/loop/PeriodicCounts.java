@@ -3,10 +3,12 @@ package io.weir.engine.loop;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.Tally;
 import io.weir.engine.facts.Adjustment;
+import io.weir.engine.facts.ClusterUpdate;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.State;
 import io.weir.engine.image.ActiveFlows;
 import io.weir.engine.image.TargetCounters;
+import io.weir.engine.plan.ImagePlan;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.ProxyTarget;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /** Reads the data path's counters at intervals, for circuits and drains. */
 final class PeriodicCounts {
@@ -27,6 +30,7 @@ final class PeriodicCounts {
 
     private final TargetCounters tallies;
     private final ActiveFlows activeFlows;
+    private final Consumer<String> errors;
     private long circuitsAt = Long.MIN_VALUE;
     private long drainsAt = Long.MIN_VALUE;
 
@@ -35,17 +39,17 @@ final class PeriodicCounts {
 
     private boolean hasBreakers;
 
-    /**
-     * The data path's numbers of targets and proxies.
-     *
-     * @param targets all that still have an index
-     * @param proxies by name
-     */
-    record Numbers(Map<Integer, Endpoint> targets, Map<String, Integer> proxies) {
-        static final Numbers NONE = new Numbers(Map.of(), Map.of());
+    /** The data path's numbers of targets and proxies. Removed targets are included while they have an index. */
+    private record Numbers(Map<Integer, Endpoint> targets, Map<String, Integer> proxies) {
+        static Numbers of(Optional<ImagePlan> plan) {
+            return plan.map(ImagePlan::ids)
+                    .map(ids -> new Numbers(ids.targets().endpoints(), ids.proxies()))
+                    .orElse(new Numbers(Map.of(), Map.of()));
+        }
     }
 
-    PeriodicCounts(TargetCounters tallies, ActiveFlows activeFlows) {
+    PeriodicCounts(TargetCounters tallies, ActiveFlows activeFlows, Consumer<String> errors) {
+        this.errors = errors;
         this.tallies = tallies;
         this.activeFlows = activeFlows;
     }
@@ -75,7 +79,7 @@ final class PeriodicCounts {
      *
      * @throws DataplaneException if the counters cannot be read; the next interval tries again
      */
-    Optional<Event.Counted> due(State state, Numbers numbers, long now) {
+    Optional<Event.Counted> due(State state, Optional<ImagePlan> plan, long now) {
         if (state.desired().isEmpty()) {
             return Optional.empty();
         }
@@ -90,30 +94,55 @@ final class PeriodicCounts {
         drainsAt = drains
                 ? now + desired.settings().control().drains().checkInterval().toMillis()
                 : drainsAt;
+        Numbers numbers = Numbers.of(plan);
         return Optional.of(new Event.Counted(
                 circuits ? tallies(numbers.targets()) : state.conditions().tallies(),
                 drains ? remaining(state, numbers) : Map.of()));
     }
 
-    /**
-     * Active flows of a target by proxy.
-     *
-     * @param only the only proxy to count; empty: all
-     */
-    Map<String, Long> connections(Optional<String> only, Endpoint target, Numbers numbers) {
-        List<Integer> places = places(target, numbers);
+    /** Adds this node's connection counts to an event that starts drains. Returns other events unchanged. */
+    Event withConnections(Event event, State state, Optional<ImagePlan> plan) {
+        return switch (event) {
+            case Event.StartDrain drain -> drain.counting(connections(drain.proxy(), drain.target(), Numbers.of(plan)));
+            case ClusterUpdate update -> {
+                Map<ProxyTarget, Long> connections = new HashMap<>();
+                update.drains().forEach((target, drain) -> {
+                    if (drain.isDrained() && !state.conditions().isDrained(target)) {
+                        connections.put(target, connectionsOrZero(target, Numbers.of(plan)));
+                    }
+                });
+                yield update.counting(connections);
+            }
+            default -> event;
+        };
+    }
+
+    /** A peer's drain starts here even if the connections cannot be counted. */
+    private long connectionsOrZero(ProxyTarget target, Numbers numbers) {
+        try {
+            return connections(Optional.of(target.proxy()), target.endpoint(), numbers)
+                    .getOrDefault(target.proxy(), 0L);
+        } catch (DataplaneException unreadable) {
+            errors.accept(String.valueOf(unreadable.getMessage()));
+            return 0;
+        }
+    }
+
+    /** A target's active flows by proxy, for the given proxy or else for all. */
+    private Map<String, Long> connections(Optional<String> only, Endpoint target, Numbers numbers) {
+        List<Integer> indices = indices(target, numbers);
         Map<Integer, Long> former = ofFormerProxies(numbers);
         Map<String, Long> connections = new HashMap<>();
         numbers.proxies().forEach((name, proxy) -> {
             if (only.isEmpty() || only.get().equals(name)) {
-                connections.put(name, connections(proxy, places, former));
+                connections.put(name, connections(proxy, indices, former));
             }
         });
         return connections;
     }
 
     /** The indices of a target. Searched once for all proxies, of which there may be a thousand. */
-    private static List<Integer> places(Endpoint target, Numbers numbers) {
+    private static List<Integer> indices(Endpoint target, Numbers numbers) {
         return numbers.targets().entrySet().stream()
                 .filter(entry -> entry.getValue().equals(target))
                 .map(Map.Entry::getKey)
@@ -128,8 +157,8 @@ final class PeriodicCounts {
         return activeFlows.flowsOfOtherProxies(Set.copyOf(numbers.proxies().values()));
     }
 
-    private long connections(int proxy, List<Integer> places, Map<Integer, Long> former) {
-        return places.stream()
+    private long connections(int proxy, List<Integer> indices, Map<Integer, Long> former) {
+        return indices.stream()
                 .mapToLong(index -> Math.max(0, activeFlows.flowsOn(proxy, index) + former.getOrDefault(index, 0L)))
                 .sum();
     }
@@ -152,7 +181,7 @@ final class PeriodicCounts {
         state.conditions().drains().forEach((target, drain) -> {
             Integer proxy = numbers.proxies().get(target.proxy());
             if (isCounted(drain) && proxy != null) {
-                remaining.put(target, connections(proxy, places(target.endpoint(), numbers), former));
+                remaining.put(target, connections(proxy, indices(target.endpoint(), numbers), former));
             }
         });
         return remaining;

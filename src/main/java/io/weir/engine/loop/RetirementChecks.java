@@ -1,12 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.engine.loop;
 
+import io.weir.engine.DataplaneException;
+import io.weir.engine.facts.State;
 import io.weir.engine.image.ActiveFlows;
+import io.weir.engine.plan.ImagePlan;
+import io.weir.engine.plan.ReuseDelay;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
-/** Limits how often the flow table is searched for connections of retiring interfaces, because each search blocks the engine. */
+/**
+ * Checks whether removed targets and retiring interfaces still have flows. The checks are rate-limited, because each one
+ * blocks the engine.
+ */
 final class RetirementChecks {
 
     private static final long INTERVAL_MS = 5_000;
@@ -15,10 +25,13 @@ final class RetirementChecks {
     private static final int PAUSE_FACTOR = 20;
 
     private final ActiveFlows flows;
+    private final Consumer<String> errors;
     private long nextAt = Long.MIN_VALUE;
+    private long nextIdleCheck = Long.MIN_VALUE;
 
-    RetirementChecks(ActiveFlows flows) {
+    RetirementChecks(ActiveFlows flows, Consumer<String> errors) {
         this.flows = flows;
+        this.errors = errors;
     }
 
     boolean isDue(long now) {
@@ -33,5 +46,25 @@ final class RetirementChecks {
             long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
             nextAt = now + Math.max(INTERVAL_MS, PAUSE_FACTOR * tookMs);
         }
+    }
+
+    /** The indices of removed targets without flows, which can be freed. Empty unless a check is due. */
+    Set<Integer> idleTargets(ImagePlan plan, State state, long now) {
+        if (state.desired().isEmpty() || now < nextIdleCheck) {
+            return Set.of();
+        }
+        nextIdleCheck = now + INTERVAL_MS;
+        Set<Integer> idle = new HashSet<>();
+        try {
+            for (int index :
+                    ReuseDelay.waiting(plan.ids(), state.desired().get().settings(), now)) {
+                if (flows.flowsOn(index) <= 0) {
+                    idle.add(index);
+                }
+            }
+        } catch (DataplaneException unreadable) {
+            errors.accept(String.valueOf(unreadable.getMessage()));
+        }
+        return idle;
     }
 }

@@ -1,53 +1,124 @@
 package io.weir.engine.loop;
 
+import io.weir.engine.HealthStatus;
 import io.weir.engine.Notice;
 import io.weir.engine.Notice.HealthNotice;
 import io.weir.engine.RouteChange;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.facts.CheckResults;
+import io.weir.engine.facts.State;
+import io.weir.engine.plan.ImagePlan;
+import io.weir.engine.plan.SnapshotBuilder;
 import io.weir.model.Feed;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Publishes snapshots, notices and changes of routes. */
-record SnapshotPublisher(LatestSnapshot snapshots, Feed<Notice> notices, Feed<List<RouteChange>> routes) {
+/**
+ * Publishes snapshots, notices and route changes, and counts the errors that snapshots report. The engine's thread
+ * publishes; any thread can read the latest snapshot or wait for the next.
+ */
+final class SnapshotPublisher {
 
-    Snapshot last() {
-        return snapshots.get();
+    private static final Logger LOG = LoggerFactory.getLogger(SnapshotPublisher.class);
+
+    private final Feed<Notice> notices;
+    private final Feed<List<RouteChange>> routes;
+    private volatile Snapshot latest = Snapshot.NONE;
+    private volatile State latestState = State.UNKNOWN;
+    private long errors;
+    private long refusals;
+    private Optional<String> lastError = Optional.empty();
+
+    SnapshotPublisher(Feed<Notice> notices, Feed<List<RouteChange>> routes) {
+        this.notices = notices;
+        this.routes = routes;
     }
 
-    void publish(Snapshot next, CheckResults checks) {
-        Snapshot last = last();
-        snapshots.post(next);
-        tellRoutes(last, next);
-        tell(last, next, checks);
+    Snapshot latest() {
+        return latest;
     }
 
-    private void tellRoutes(Snapshot before, Snapshot after) {
+    State latestState() {
+        return latestState;
+    }
+
+    /** Waits until another generation is published, the timeout expires or {@link #wake} is called. */
+    synchronized Snapshot awaitAfter(long generation, Duration timeout) throws InterruptedException {
+        if (latest.generation() == generation) {
+            wait(Math.max(1, timeout.toMillis()));
+        }
+        return latest;
+    }
+
+    synchronized void wake() {
+        notifyAll();
+    }
+
+    void logError(String message) {
+        countError(message);
+        LOG.warn("{}", message);
+    }
+
+    void countError(String message) {
+        errors++;
+        lastError = Optional.of(message);
+    }
+
+    void clearError() {
+        lastError = Optional.empty();
+    }
+
+    void countRefusal() {
+        refusals++;
+    }
+
+    /** Publishes the next snapshot, without waking the threads that wait for it. */
+    void publish(State state, Optional<ImagePlan> plan, Installer installer) {
+        Snapshot before = latest;
+        latestState = state;
+        latest = new Snapshot(
+                before.generation() + 1,
+                plan.filter(planned -> installer.holds(planned.image())).isPresent(),
+                plan.map(_ -> state.desired().orElseThrow().settings()),
+                plan.map(planned -> planned.statuses().toList()).orElse(List.of()),
+                plan.map(planned -> SnapshotBuilder.hooks(state, planned, installer.outcome()))
+                        .orElse(List.of()),
+                plan.isPresent() ? plan.get().ids().targets().endpoints() : Map.of(),
+                plan.map(SnapshotBuilder::proxyNames).orElse(Map.of()),
+                state.conditions(),
+                lastError.or(installer::hookError),
+                errors,
+                refusals);
+        publishRouteChanges(before, latest);
+        publishNotices(before, latest, state.checks());
+    }
+
+    private void publishRouteChanges(Snapshot before, Snapshot after) {
         List<RouteChange> changes = routes.hasListeners() ? RouteChanges.between(before, after) : List.of();
         if (!changes.isEmpty()) {
             routes.tell(changes);
         }
     }
 
-    private void tell(Snapshot before, Snapshot after, CheckResults checks) {
+    private void publishNotices(Snapshot before, Snapshot after, CheckResults checks) {
         if (!notices.hasListeners()) {
             return;
         }
         for (Notice notice : Notice.between(before.conditions(), after.conditions())) {
-            notices.tell(
-                    notice instanceof HealthNotice(var target, var status, String _)
-                            ? new HealthNotice(
-                                    target,
-                                    status,
-                                    checks.text(
-                                            target,
-                                            Objects.requireNonNull(
-                                                    after.conditions().health().get(target))))
-                            : notice);
+            if (notice instanceof HealthNotice(var target, var status, String _)) {
+                HealthStatus health =
+                        Objects.requireNonNull(after.conditions().health().get(target));
+                notices.tell(new HealthNotice(target, status, checks.text(target, health)));
+            } else {
+                notices.tell(notice);
+            }
         }
         Map<String, ProxyStatus> known = new HashMap<>();
         before.proxies().forEach(proxy -> known.put(proxy.proxy().name(), proxy));

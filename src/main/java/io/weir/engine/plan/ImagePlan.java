@@ -42,11 +42,6 @@ public record ImagePlan(
         return basis == State.UNKNOWN;
     }
 
-    /** What was observed since this plan. */
-    ObservedChanges since(State state) {
-        return ObservedChanges.between(basis, state);
-    }
-
     /** Whether the data path holds exactly this plan. Then no other number is in use there. */
     boolean isInstalled(Image installed) {
         return !isRecovered()

@@ -56,7 +56,7 @@ public final class ImagePlanner {
         this.previous = previous;
         this.installed = installed;
         this.now = now;
-        this.difference = previous.since(state);
+        this.difference = ObservedChanges.between(previous.basis(), state);
         this.unchangedSince = previous.isInstalled(installed.image());
         Image inMaps = unchangedSince ? Image.empty(installed.image().parameters()) : installed.image();
         Ids ids = previous.ids();
@@ -96,7 +96,7 @@ public final class ImagePlanner {
         groups.settle();
         Set<Integer> goneTargets =
                 targets.settle(installed.idleTargets(), ReuseDelay.targetMs(desired.settings()), now);
-        ListenerPorts listenerPorts = ListenerPorts.of(desired, previous.ids(), installed, now);
+        ListenerPorts listenerPorts = new ListenerPorts(desired, previous.ids(), installed, now);
         listenerPorts.settle(proxyParts.proxies().added(), proxyParts.claimed(), goneTargets);
         Ids ids = new Ids(
                 targets.done(),

@@ -30,7 +30,7 @@ final class ListenerPorts {
     private final long lasting;
     private final long now;
 
-    private ListenerPorts(Desired desired, Ids previous, Installed installed, long now) {
+    ListenerPorts(Desired desired, Ids previous, Installed installed, long now) {
         this.before = previous.listenerPorts();
         this.ports = before.edit();
         this.installed = installed;
@@ -39,10 +39,6 @@ final class ListenerPorts {
         for (Proxy proxy : desired.proxies()) {
             inUse.addAll(proxy.listen().ports());
         }
-    }
-
-    static ListenerPorts of(Desired desired, Ids previous, Installed installed, long now) {
-        return new ListenerPorts(desired, previous, installed, now);
     }
 
     /**

@@ -42,10 +42,17 @@ final class ProxyParts {
     private final ObservedChanges difference;
     private final TargetNumbers targets;
     private final TableNumbers tables;
-    private final AddedRemoved<ProxyPart> proxies = new AddedRemoved<>();
-    private final AddedRemoved<GroupPart> groups = new AddedRemoved<>();
-    private final AddedRemoved<RoutePart> routes = new AddedRemoved<>();
+    private final Changes<ProxyPart> proxies = new Changes<>();
+    private final Changes<GroupPart> groups = new Changes<>();
+    private final Changes<RoutePart> routes = new Changes<>();
     private final Map<PortRange, Set<Integer>> claimed = new HashMap<>();
+
+    /** The parts that a plan adds and removes. */
+    record Changes<T>(List<T> added, List<T> removed) {
+        Changes() {
+            this(new ArrayList<>(), new ArrayList<>());
+        }
+    }
 
     ProxyParts(State state, ObservedChanges difference, TargetNumbers targets, TableNumbers tables) {
         this.state = state;
@@ -54,15 +61,15 @@ final class ProxyParts {
         this.tables = tables;
     }
 
-    AddedRemoved<ProxyPart> proxies() {
+    Changes<ProxyPart> proxies() {
         return proxies;
     }
 
-    AddedRemoved<GroupPart> groups() {
+    Changes<GroupPart> groups() {
         return groups;
     }
 
-    AddedRemoved<RoutePart> routes() {
+    Changes<RoutePart> routes() {
         return routes;
     }
 
@@ -85,7 +92,7 @@ final class ProxyParts {
 
     /** A proxy was added. */
     ProxyPart added(Proxy proxy, int number) {
-        return new Making(proxy, number, Optional.empty()).part();
+        return new ProxyPlanner(proxy, number, Optional.empty()).part();
     }
 
     /** A proxy or an observation about it has changed. */
@@ -95,11 +102,11 @@ final class ProxyParts {
             return added(proxy, number);
         }
         proxies.removed().add(before);
-        return new Making(proxy, number, Optional.of(before)).part();
+        return new ProxyPlanner(proxy, number, Optional.of(before)).part();
     }
 
     /** Plans one proxy. */
-    private final class Making {
+    private final class ProxyPlanner {
         private final Proxy proxy;
         private final int number;
         private final Optional<ProxyPart> before;
@@ -116,7 +123,7 @@ final class ProxyParts {
 
         private final Set<RouteKey> keys = new HashSet<>();
 
-        Making(Proxy proxy, int number, Optional<ProxyPart> before) {
+        ProxyPlanner(Proxy proxy, int number, Optional<ProxyPart> before) {
             this.proxy = proxy;
             this.number = number;
             this.before = before;

@@ -1,6 +1,5 @@
 package io.weir.engine.plan;
 
-import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.HookStatus;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.Snapshot.Purpose;
@@ -8,19 +7,16 @@ import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.State;
 import io.weir.engine.image.Dataplane;
-import io.weir.model.Desired;
 import io.weir.model.Endpoint;
+import io.weir.model.MappedList;
 import io.weir.model.Proxy;
-import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.RandomAccess;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.function.ToIntFunction;
 
 /** Makes snapshots of the state. */
@@ -33,25 +29,14 @@ public final class SnapshotBuilder {
     /** The results of the hooks. */
     public record HookOutcome(Map<String, Dataplane.Attachment> attached, Map<String, String> failures) {}
 
-    /** The parts of a snapshot that follow from the plan. The engine adds the others. */
-    public static Snapshot of(State state, ImagePlan derivation, HookOutcome outcome, Snapshot last) {
-        Desired desired = state.desired().orElseThrow();
+    /** The name of each proxy, by its number in the data path. */
+    public static Map<Integer, String> proxyNames(ImagePlan plan) {
         Map<Integer, String> names = new HashMap<>();
-        derivation.parts().forEach(part -> names.put(part.number(), part.proxy().name()));
-        return new Snapshot(
-                last.generation(),
-                last.synchronised(),
-                Optional.of(desired.settings()),
-                derivation.parts().stream().map(ProxyPart::status).toList(),
-                hooks(state, derivation, outcome),
-                derivation.ids().targets().endpoints(),
-                Collections.unmodifiableMap(names),
-                state.conditions(),
-                last.lastError(),
-                last.errors(),
-                last.refusals());
+        plan.parts().forEach(part -> names.put(part.number(), part.proxy().name()));
+        return Collections.unmodifiableMap(names);
     }
 
+    /** The routes are views, not copies: there may be ten thousand, of which only one has changed. */
     static ProxyStatus proxy(
             Proxy proxy,
             int number,
@@ -62,29 +47,8 @@ public final class SnapshotBuilder {
                 proxy,
                 number,
                 defaultGroup.status(),
-                new Statuses<>(routes, RoutePart.OfSource::status),
-                new Statuses<>(sniRoutes, RoutePart.OfName::status));
-    }
-
-    /** A view without a copy: there may be ten thousand routes, of which one has changed. */
-    private static final class Statuses<P, S> extends AbstractList<S> implements RandomAccess {
-        private final List<P> parts;
-        private final Function<P, S> status;
-
-        Statuses(List<P> parts, Function<P, S> status) {
-            this.parts = parts;
-            this.status = status;
-        }
-
-        @Override
-        public S get(int index) {
-            return status.apply(parts.get(index));
-        }
-
-        @Override
-        public int size() {
-            return parts.size();
-        }
+                MappedList.of(routes, RoutePart.OfSource::status),
+                MappedList.of(sniRoutes, RoutePart.OfName::status));
     }
 
     /** @param index of a target, 0 while it has none */
@@ -99,11 +63,11 @@ public final class SnapshotBuilder {
                 .toList();
     }
 
-    private static List<HookStatus> hooks(State state, ImagePlan derivation, HookOutcome outcome) {
-        Map<String, Set<Purpose>> purposes = Hooks.purposes(state, derivation.replies());
-        derivation.image().hooks().keySet().forEach(name -> purposes.putIfAbsent(name, Set.of()));
+    public static List<HookStatus> hooks(State state, ImagePlan plan, HookOutcome outcome) {
+        Map<String, Set<Purpose>> purposes = Hooks.purposes(state, plan.replies());
+        plan.image().hooks().keySet().forEach(name -> purposes.putIfAbsent(name, Set.of()));
         List<HookStatus> hooks = new ArrayList<>();
-        purposes.forEach((name, why) -> hooks.add(hook(name, why, state, outcome, derivation.retirements())));
+        purposes.forEach((name, why) -> hooks.add(hook(name, why, state, outcome, plan.retirements())));
         return List.copyOf(hooks);
     }
 

@@ -7,6 +7,7 @@ import io.weir.engine.Conditions;
 import io.weir.engine.Notice;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Tally;
+import io.weir.engine.facts.ClusterUpdate;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Event.HealthChanged.Checked;
 import io.weir.engine.image.Dataplane;
@@ -337,7 +338,7 @@ class CheckResultsTest {
 
     private void reported(int number, boolean healthy, long at) {
         SharedFact.Health fact = new SharedFact.Health(healthy, healthy ? "" : "timeout", new HybridTime(at, 0, PEER));
-        rig.tell(new Event.PeerNews(
+        rig.tell(new ClusterUpdate(
                 SELF,
                 Map.of(target(number), fact),
                 Map.of(),

@@ -3,6 +3,7 @@ package io.weir.engine.loop;
 import io.weir.engine.Conditions;
 import io.weir.engine.RefusedException;
 import io.weir.engine.facts.CheckResults;
+import io.weir.engine.facts.ClusterUpdate;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Event.Command;
 import io.weir.engine.facts.Event.Fact;
@@ -41,12 +42,12 @@ public final class FoldingNode {
     public void turn(List<Command> commands, Optional<Map<ProxyTarget, Long>> connections, long now) {
         List<Fact> facts = new ArrayList<>(mailbox.takeFacts());
         for (Fact fact : facts) {
-            if (fact instanceof Event.PeerNews news) {
+            if (fact instanceof ClusterUpdate news) {
                 state = StateFold.fold(state, news.counting(connections.orElse(Map.of())), now);
             }
         }
         mail.begin(state.conditions());
-        facts.removeIf(Event.PeerNews.class::isInstance);
+        facts.removeIf(ClusterUpdate.class::isInstance);
         facts.forEach(fact -> fold(fact, now));
         connections.ifPresent(counts -> fold(new Event.Counted(Map.of(), drained(counts)), now));
         for (Command command : commands) {

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.engine.CircuitStatus;
 import io.weir.engine.DrainStatus;
 import io.weir.engine.Snapshot;
+import io.weir.engine.facts.ClusterUpdate;
+import io.weir.engine.facts.ClusterUpdate.PeersCounted;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Event.CircuitAction;
 import io.weir.engine.facts.Event.HealthChanged.Checked;
-import io.weir.engine.facts.Event.PeerNews;
-import io.weir.engine.facts.Event.PeerNews.PeersCounted;
 import io.weir.model.Endpoint;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Facts of peers have the same effect as this node's own, but are not sent on. This node's own facts are sent to the peers. */
-class PeerNewsTest {
+class ClusterUpdateTest {
 
     private static final NodeId SELF = new NodeId("lb-1");
     private static final NodeId PEER = new NodeId("lb-2");
@@ -141,7 +141,7 @@ class PeerNewsTest {
     @Test
     void what_peers_have_said_is_taken_back_with_its_kind_and_what_began_here_stays() {
         rig.tell(drain(at(1, PEER), Optional.empty()));
-        rig.tell(new PeerNews(
+        rig.tell(new ClusterUpdate(
                 SELF,
                 Map.of(TARGET, new SharedFact.Health(false, "timeout", at(1, PEER))),
                 Map.of(TARGET, new SharedFact.Circuit(1, true, true, "opened", at(1, PEER))),
@@ -149,26 +149,26 @@ class PeerNewsTest {
                 Map.of(),
                 Map.of(),
                 Optional.empty()));
-        rig.tell(PeerNews.without(SELF, Set.of(Kind.HEALTH, Kind.CIRCUIT)));
+        rig.tell(ClusterUpdate.without(SELF, Set.of(Kind.HEALTH, Kind.CIRCUIT)));
         assertThat(rig.engine.snapshot().conditions().health()).isEmpty();
         assertThat(rig.engine.snapshot().conditions().circuits()).isEmpty();
         assertThat(rig.engine.snapshot().conditions().isDrained(TARGET)).isTrue();
 
-        rig.tell(PeerNews.without(SELF, Set.of(Kind.DRAIN)));
+        rig.tell(ClusterUpdate.without(SELF, Set.of(Kind.DRAIN)));
         assertThat(rig.engine.snapshot().conditions().isDrained(TARGET)).isFalse();
         assertThat(rig.decisions).isEmpty();
 
         rig.submit(new Event.StartDrain(Optional.empty(), ENDPOINT, Optional.of(TIMEOUT)));
         rig.tell(drain(at(2, SELF), Optional.empty()));
-        rig.tell(PeerNews.without(SELF, Set.of(Kind.DRAIN)));
+        rig.tell(ClusterUpdate.without(SELF, Set.of(Kind.DRAIN)));
         assertThat(rig.engine.snapshot().conditions().isDrained(TARGET)).isTrue();
     }
 
     @Test
     void news_that_waits_is_forgotten_with_its_kind_and_what_comes_after_is_not() {
         rig.engine.tell(drain(at(1, PEER), Optional.empty()));
-        rig.engine.tell(PeerNews.without(SELF, Set.of(Kind.DRAIN)));
-        rig.tell(new PeerNews(
+        rig.engine.tell(ClusterUpdate.without(SELF, Set.of(Kind.DRAIN)));
+        rig.tell(new ClusterUpdate(
                 SELF,
                 Map.of(TARGET, new SharedFact.Health(false, "timeout", at(1, PEER))),
                 Map.of(),
@@ -179,7 +179,7 @@ class PeerNewsTest {
         assertThat(rig.engine.snapshot().conditions().drain(TARGET)).isEmpty();
         assertThat(rig.engine.snapshot().conditions().health()).containsKey(TARGET);
 
-        rig.engine.tell(PeerNews.without(SELF, Set.of(Kind.DRAIN)));
+        rig.engine.tell(ClusterUpdate.without(SELF, Set.of(Kind.DRAIN)));
         rig.tell(drain(at(2, PEER), Optional.empty()));
         assertThat(drain().state()).isEqualTo(DrainStatus.State.DRAINING);
     }
@@ -278,32 +278,32 @@ class PeerNewsTest {
         return new HybridTime(millis, 0, node);
     }
 
-    private static PeerNews health(boolean healthy, String error, HybridTime at) {
+    private static ClusterUpdate health(boolean healthy, String error, HybridTime at) {
         return news(Map.of(TARGET, new SharedFact.Health(healthy, error, at)), Map.of(), Map.of());
     }
 
-    private static PeerNews circuit(SharedFact.Circuit circuit) {
+    private static ClusterUpdate circuit(SharedFact.Circuit circuit) {
         return news(Map.of(), Map.of(TARGET, circuit), Map.of());
     }
 
-    private static PeerNews drain(HybridTime began, Optional<HybridTime> undone) {
+    private static ClusterUpdate drain(HybridTime began, Optional<HybridTime> undone) {
         return news(Map.of(), Map.of(), Map.of(TARGET, new SharedFact.Drain(began, TIMEOUT, undone)));
     }
 
-    private static PeerNews news(
+    private static ClusterUpdate news(
             Map<ProxyTarget, SharedFact.Health> health,
             Map<ProxyTarget, SharedFact.Circuit> circuits,
             Map<ProxyTarget, SharedFact.Drain> drains) {
-        return new PeerNews(SELF, health, circuits, drains, Map.of(), Map.of(), Optional.empty());
+        return new ClusterUpdate(SELF, health, circuits, drains, Map.of(), Map.of(), Optional.empty());
     }
 
-    private static PeerNews counts(HybridTime drain, Map<NodeId, Long> connections) {
+    private static ClusterUpdate counts(HybridTime drain, Map<NodeId, Long> connections) {
         Map<ProxyTarget, PeersCounted> counts = Map.of(TARGET, new PeersCounted(drain, connections));
-        return new PeerNews(SELF, Map.of(), Map.of(), Map.of(), counts, Map.of(), Optional.empty());
+        return new ClusterUpdate(SELF, Map.of(), Map.of(), Map.of(), counts, Map.of(), Optional.empty());
     }
 
-    private static PeerNews draining(Set<NodeId> peers) {
-        return new PeerNews(SELF, Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Optional.of(peers));
+    private static ClusterUpdate draining(Set<NodeId> peers) {
+        return new ClusterUpdate(SELF, Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Optional.of(peers));
     }
 
     private Snapshot.TargetStatus status() {

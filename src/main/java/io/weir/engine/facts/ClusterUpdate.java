@@ -1,0 +1,123 @@
+package io.weir.engine.facts;
+
+import io.weir.model.NodeId;
+import io.weir.model.ProxyTarget;
+import io.weir.policy.HybridTime;
+import io.weir.policy.SharedFact;
+import io.weir.policy.SharedFact.Kind;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * Changed facts of the whole cluster.
+ *
+ * @param self this node, whose own facts come back too
+ * @param counts of connections that peers have left on drained targets
+ * @param connections this node has on targets that are drained now; the engine counts them itself
+ * @param draining peers whose connections drains wait for; empty: as before
+ * @param unshared kinds of facts that are no longer shared, or were not shared for a while: earlier ones are forgotten first
+ * @param names what people call each node
+ */
+public record ClusterUpdate(
+        NodeId self,
+        Map<ProxyTarget, SharedFact.Health> health,
+        Map<ProxyTarget, SharedFact.Circuit> circuits,
+        Map<ProxyTarget, SharedFact.Drain> drains,
+        Map<ProxyTarget, SharedFact.Forced> forced,
+        Map<ProxyTarget, PeersCounted> counts,
+        Map<ProxyTarget, Long> connections,
+        Optional<Set<NodeId>> draining,
+        Set<Kind> unshared,
+        Function<NodeId, String> names)
+        implements Event.ExternalFact {
+
+    /** Without forced health, and with all kinds still shared. */
+    public ClusterUpdate(
+            NodeId self,
+            Map<ProxyTarget, SharedFact.Health> health,
+            Map<ProxyTarget, SharedFact.Circuit> circuits,
+            Map<ProxyTarget, SharedFact.Drain> drains,
+            Map<ProxyTarget, PeersCounted> counts,
+            Map<ProxyTarget, Long> connections,
+            Optional<Set<NodeId>> draining) {
+        this(self, health, circuits, drains, Map.of(), counts, connections, draining, Set.of(), NodeId::name);
+    }
+
+    /** Forgets all earlier facts of these kinds. */
+    public static ClusterUpdate without(NodeId self, Set<Kind> unshared) {
+        return new ClusterUpdate(
+                self,
+                Map.of(),
+                Map.of(),
+                Map.of(),
+                Map.of(),
+                Map.of(),
+                Map.of(),
+                Optional.empty(),
+                unshared,
+                NodeId::name);
+    }
+
+    public ClusterUpdate {
+        unshared = Set.copyOf(unshared);
+        health = Map.copyOf(health);
+        circuits = Map.copyOf(circuits);
+        drains = Map.copyOf(drains);
+        forced = Map.copyOf(forced);
+        counts = Map.copyOf(counts);
+        connections = Map.copyOf(connections);
+        draining = draining.map(Set::copyOf);
+    }
+
+    /** @param drain the drain that they were counted for */
+    public record PeersCounted(HybridTime drain, Map<NodeId, Long> connections) {
+        public PeersCounted {
+            connections = Map.copyOf(connections);
+        }
+    }
+
+    @Override
+    public Event.Fact after(Event.Fact earlier) {
+        ClusterUpdate before = (ClusterUpdate) earlier;
+        Set<Kind> forgotten = new HashSet<>(before.unshared);
+        forgotten.addAll(unshared);
+        return new ClusterUpdate(
+                self,
+                both(Kind.HEALTH, before.health, health),
+                both(Kind.CIRCUIT, before.circuits, circuits),
+                both(Kind.DRAIN, before.drains, drains),
+                both(Kind.FORCED, before.forced, forced),
+                both(Kind.DRAIN, before.counts, counts),
+                connections,
+                draining.or(() -> before.draining),
+                forgotten,
+                health.isEmpty() && circuits.isEmpty() ? before.names : names);
+    }
+
+    private <V> Map<ProxyTarget, V> both(Kind kind, Map<ProxyTarget, V> earlier, Map<ProxyTarget, V> later) {
+        return unshared.contains(kind) ? later : ConditionCopies.merged(earlier, later);
+    }
+
+    /** The facts about these targets only. */
+    ClusterUpdate only(Predicate<ProxyTarget> known) {
+        return new ClusterUpdate(
+                self,
+                ConditionCopies.only(health, known),
+                ConditionCopies.only(circuits, known),
+                ConditionCopies.only(drains, known),
+                ConditionCopies.only(forced, known),
+                ConditionCopies.only(counts, known),
+                connections,
+                draining,
+                unshared,
+                names);
+    }
+
+    public ClusterUpdate counting(Map<ProxyTarget, Long> other) {
+        return new ClusterUpdate(self, health, circuits, drains, forced, counts, other, draining, unshared, names);
+    }
+}
