@@ -9,6 +9,7 @@ import io.weir.model.Settings;
 import io.weir.model.TranslatedSource;
 import io.weir.node.RunRequest;
 import io.weir.node.RunningNode;
+import io.weir.node.host.Finding;
 import java.io.Console;
 import java.nio.file.Path;
 import java.util.List;

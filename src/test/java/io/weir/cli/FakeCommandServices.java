@@ -15,6 +15,7 @@ import io.weir.model.Settings;
 import io.weir.model.TranslatedSource;
 import io.weir.node.RunRequest;
 import io.weir.node.RunningNode;
+import io.weir.node.host.Finding;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.lab;
 
-import io.weir.cli.Finding;
 import io.weir.cli.doctor.VipChecks;
 import io.weir.config.ConfigFile;
+import io.weir.node.host.Finding;
 import io.weir.testing.LabTest;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;

@@ -3,12 +3,12 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.cli.Finding;
 import io.weir.cli.doctor.BackendChecks;
 import io.weir.cli.setup.SetupHost;
 import io.weir.config.ConfigFile;
 import io.weir.model.Desired;
 import io.weir.model.Settings.XdpMode;
+import io.weir.node.host.Finding;
 import io.weir.testing.LabTest;
 import io.weir.testing.TunnelEnd;
 import java.io.IOException;

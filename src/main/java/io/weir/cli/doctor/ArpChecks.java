@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.doctor;
 
-import static io.weir.cli.Finding.problem;
+import static io.weir.node.host.Finding.problem;
 
-import io.weir.cli.Finding;
 import io.weir.config.setup.Network;
 import io.weir.linux.net.PacketTap;
 import io.weir.model.IpAddress;
+import io.weir.node.host.Finding;
 import java.io.UncheckedIOException;
 import java.net.NetworkInterface;
 import java.net.SocketException;

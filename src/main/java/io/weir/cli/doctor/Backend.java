@@ -1,8 +1,7 @@
 package io.weir.cli.doctor;
 
-import static io.weir.cli.Finding.problem;
+import static io.weir.node.host.Finding.problem;
 
-import io.weir.cli.Finding;
 import io.weir.config.setup.Network;
 import io.weir.linux.net.Neighbours;
 import io.weir.model.Desired;
@@ -13,6 +12,7 @@ import io.weir.model.IpAddress.Family;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.Target;
+import io.weir.node.host.Finding;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

@@ -1,15 +1,15 @@
 package io.weir.cli.doctor;
 
-import static io.weir.cli.Finding.good;
-import static io.weir.cli.Finding.problem;
-import static io.weir.cli.Finding.warning;
+import static io.weir.node.host.Finding.good;
+import static io.weir.node.host.Finding.problem;
+import static io.weir.node.host.Finding.warning;
 
-import io.weir.cli.Finding;
 import io.weir.config.setup.Network;
 import io.weir.linux.net.RoutingTable;
 import io.weir.model.Desired;
 import io.weir.model.Mode;
 import io.weir.model.ProxyOption;
+import io.weir.node.host.Finding;
 import io.weir.node.host.Reachability;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,10 +1,9 @@
 package io.weir.cli.doctor;
 
-import static io.weir.cli.Finding.good;
-import static io.weir.cli.Finding.problem;
-import static io.weir.cli.Finding.warning;
+import static io.weir.node.host.Finding.good;
+import static io.weir.node.host.Finding.problem;
+import static io.weir.node.host.Finding.warning;
 
-import io.weir.cli.Finding;
 import io.weir.dataplane.PinnedDataplane;
 import io.weir.dataplane.abi.Reason;
 import io.weir.engine.image.Image;
@@ -13,6 +12,7 @@ import io.weir.linux.net.NetworkLink;
 import io.weir.model.Desired;
 import io.weir.model.Plural;
 import io.weir.model.Settings.XdpMode;
+import io.weir.node.host.Finding;
 import io.weir.node.host.PinLock;
 import io.weir.stats.DataPathCounts.Table;
 import java.nio.file.Path;

@@ -1,16 +1,16 @@
 package io.weir.cli.doctor;
 
-import static io.weir.cli.Finding.good;
-import static io.weir.cli.Finding.problem;
-import static io.weir.cli.Finding.warning;
+import static io.weir.node.host.Finding.good;
+import static io.weir.node.host.Finding.problem;
+import static io.weir.node.host.Finding.warning;
 
 import io.weir.cli.CommandFailure;
 import io.weir.cli.Configuration;
-import io.weir.cli.Finding;
 import io.weir.config.setup.Network;
 import io.weir.dataplane.TrialLoad;
 import io.weir.linux.KernelClock;
 import io.weir.model.Desired;
+import io.weir.node.host.Finding;
 import io.weir.node.host.HostListeners;
 import io.weir.node.host.HostObstacles;
 import io.weir.node.host.PinLock;

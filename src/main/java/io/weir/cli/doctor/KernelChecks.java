@@ -1,11 +1,11 @@
 package io.weir.cli.doctor;
 
-import static io.weir.cli.Finding.good;
-import static io.weir.cli.Finding.problem;
-import static io.weir.cli.Finding.warning;
+import static io.weir.node.host.Finding.good;
+import static io.weir.node.host.Finding.problem;
+import static io.weir.node.host.Finding.warning;
 
-import io.weir.cli.Finding;
 import io.weir.dataplane.host.KernelRequirements;
+import io.weir.node.host.Finding;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,9 +1,9 @@
 package io.weir.cli.doctor;
 
-import static io.weir.cli.Finding.good;
-import static io.weir.cli.Finding.warning;
+import static io.weir.node.host.Finding.good;
+import static io.weir.node.host.Finding.warning;
 
-import io.weir.cli.Finding;
+import io.weir.node.host.Finding;
 
 /**
  * Something that can run out.

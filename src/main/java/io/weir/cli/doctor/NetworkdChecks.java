@@ -1,7 +1,7 @@
 package io.weir.cli.doctor;
 
-import io.weir.cli.Finding;
 import io.weir.model.IpAddress;
+import io.weir.node.host.Finding;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;

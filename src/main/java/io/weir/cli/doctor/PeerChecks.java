@@ -1,10 +1,9 @@
 package io.weir.cli.doctor;
 
-import static io.weir.cli.Finding.good;
-import static io.weir.cli.Finding.problem;
-import static io.weir.cli.Finding.warning;
+import static io.weir.node.host.Finding.good;
+import static io.weir.node.host.Finding.problem;
+import static io.weir.node.host.Finding.warning;
 
-import io.weir.cli.Finding;
 import io.weir.cluster.AdvertisedAddress;
 import io.weir.cluster.link.Keyring;
 import io.weir.cluster.link.LinkRefusal;
@@ -15,6 +14,7 @@ import io.weir.config.setup.Network;
 import io.weir.model.Cluster;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
+import io.weir.node.host.Finding;
 import io.weir.node.host.Obstacles;
 import java.net.InetSocketAddress;
 import java.util.List;

@@ -1,14 +1,14 @@
 package io.weir.cli.doctor;
 
-import static io.weir.cli.Finding.good;
-import static io.weir.cli.Finding.problem;
-import static io.weir.cli.Finding.warning;
+import static io.weir.node.host.Finding.good;
+import static io.weir.node.host.Finding.problem;
+import static io.weir.node.host.Finding.warning;
 
-import io.weir.cli.Finding;
 import io.weir.config.setup.Network;
 import io.weir.config.setup.Network.Held;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
+import io.weir.node.host.Finding;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,15 +1,15 @@
 package io.weir.cli.doctor;
 
-import static io.weir.cli.Finding.good;
-import static io.weir.cli.Finding.problem;
-import static io.weir.cli.Finding.warning;
+import static io.weir.node.host.Finding.good;
+import static io.weir.node.host.Finding.problem;
+import static io.weir.node.host.Finding.warning;
 
-import io.weir.cli.Finding;
 import io.weir.model.AccessLog;
 import io.weir.model.AdminApi;
 import io.weir.model.Cluster;
 import io.weir.model.ControlPlane;
 import io.weir.model.Settings;
+import io.weir.node.host.Finding;
 import io.weir.node.host.ListeningAddress;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -1,10 +1,9 @@
 package io.weir.cli.doctor;
 
-import static io.weir.cli.Finding.good;
-import static io.weir.cli.Finding.problem;
-import static io.weir.cli.Finding.warning;
+import static io.weir.node.host.Finding.good;
+import static io.weir.node.host.Finding.problem;
+import static io.weir.node.host.Finding.warning;
 
-import io.weir.cli.Finding;
 import io.weir.config.setup.Network.Held;
 import io.weir.linux.KernelException;
 import io.weir.linux.net.NetworkInterfaces;
@@ -14,6 +13,7 @@ import io.weir.model.IpAddress;
 import io.weir.model.Proxy;
 import io.weir.node.bgp.Announcements;
 import io.weir.node.bgp.Bird;
+import io.weir.node.host.Finding;
 import io.weir.node.host.HeldVips;
 import io.weir.node.host.HostAddresses;
 import io.weir.node.host.Obstacles;

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.cli.ExitCode;
 import io.weir.cli.FakeCommandServices;
-import io.weir.cli.Finding;
 import io.weir.cli.setup.SetupFiles;
 import io.weir.config.setup.Setup;
 import io.weir.config.setup.SetupRequest;
@@ -12,6 +11,7 @@ import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Mode;
 import io.weir.model.Protocol;
+import io.weir.node.host.Finding;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;

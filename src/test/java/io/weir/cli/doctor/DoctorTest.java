@@ -3,11 +3,11 @@ package io.weir.cli.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.cli.Configuration;
-import io.weir.cli.Finding;
-import io.weir.cli.Finding.Level;
 import io.weir.cli.setup.SetupHost;
 import io.weir.config.ConfigFile;
 import io.weir.model.Endpoint;
+import io.weir.node.host.Finding;
+import io.weir.node.host.Finding.Level;
 import io.weir.node.host.Reachability;
 import java.io.IOException;
 import java.net.InetAddress;

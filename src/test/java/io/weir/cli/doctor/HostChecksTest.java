@@ -1,13 +1,13 @@
 package io.weir.cli.doctor;
 
-import static io.weir.cli.Finding.good;
-import static io.weir.cli.Finding.warning;
+import static io.weir.node.host.Finding.good;
+import static io.weir.node.host.Finding.warning;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.cli.Finding;
 import io.weir.dataplane.abi.Reason;
 import io.weir.linux.net.NetworkLink;
 import io.weir.model.Settings.XdpMode;
+import io.weir.node.host.Finding;
 import io.weir.stats.DataPathCounts.Table;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -2,8 +2,8 @@ package io.weir.cli.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.cli.Finding;
 import io.weir.model.IpAddress;
+import io.weir.node.host.Finding;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,9 +2,9 @@ package io.weir.cli.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.cli.Finding;
-import io.weir.cli.Finding.Level;
 import io.weir.config.ConfigFile;
+import io.weir.node.host.Finding;
+import io.weir.node.host.Finding.Level;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -3,12 +3,12 @@ package io.weir.cli.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.weir.cli.Finding;
 import io.weir.config.ConfigFile;
 import io.weir.config.setup.Network.Held;
 import io.weir.model.Cidr;
 import io.weir.model.Desired;
 import io.weir.model.IpAddress;
+import io.weir.node.host.Finding;
 import io.weir.node.vip.KeepalivedFile;
 import io.weir.policy.VipRole;
 import java.io.IOException;

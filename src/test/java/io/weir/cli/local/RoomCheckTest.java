@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.weir.cli.CommandFailure;
-import io.weir.cli.Finding;
 import io.weir.cli.doctor.Doctor;
 import io.weir.cli.setup.SetupHost;
 import io.weir.config.ConfigFile;
 import io.weir.engine.facts.Event;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
+import io.weir.node.host.Finding;
 import io.weir.testing.MemoryDataplane;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,4 +1,4 @@
-package io.weir.cli;
+package io.weir.node.host;
 
 /**
  * What {@code weir doctor} has found.
