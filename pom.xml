@@ -177,6 +177,8 @@
           <excludedGroups>${weir.excluded}</excludedGroups>
           <trimStackTrace>true</trimStackTrace>
           <useFile>true</useFile>
+          <!-- `./weir test` prints a class's output only if the class fails. -->
+          <redirectTestOutputToFile>true</redirectTestOutputToFile>
         </configuration>
       </plugin>
       <plugin>

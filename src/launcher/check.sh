@@ -4,6 +4,9 @@
 
 # Those with the tag "alone", which are all slow. Emulated cards need the processors that tests of races keep busy.
 TESTS_ALONE=CardsTest
+PROGRESS_SECONDS=30
+# Lines that only go to target/test.log: information, Maven's own stack traces, and its general advice.
+MAVEN_NOISE='^$|^\[INFO\]|^\[ERROR\][[:space:]]*($|at (org\.apache|org\.codehaus|java\.base)|(-> )?\[Help|To see the|Re-run Maven|For more info)'
 
 run_tests() {
     local arguments=() names=() excluded=slow quick=0
@@ -30,7 +33,7 @@ run_tests() {
     if ((${#names[@]})); then
         arguments+=("-Dtest=$(IFS=,; echo "${names[*]}")" -Dsurefire.failIfNoSpecifiedTests=true)
     fi
-    rm -rf "$TARGET/surefire-reports"
+    rm -rf "$TARGET/surefire-reports" "$TARGET/test.log"
     say "running the tests"
     local status=0
     if ((${#names[@]})) || [[ -n $excluded ]]; then
@@ -43,8 +46,10 @@ run_tests() {
     summarise "$status"
 }
 
-# Whoever started this may have SIGHUP ignored, which every process below would keep to.
-maven_test() { (cd "$ROOT" && env --default-signal=HUP mvn -B -ntp -Dstyle.color=never test "$@") 2>&1 | calm; }
+# The caller may ignore SIGHUP, and every child process would inherit that.
+maven_test() {
+    (cd "$ROOT" && env --default-signal=HUP mvn -B -ntp -Dstyle.color=never test "$@") 2>&1 | tee -a "$TARGET/test.log" | show_progress
+}
 
 # Of several names, Maven runs those that it knows and says nothing of the others.
 require_tests() {
@@ -99,11 +104,52 @@ nearest() {
         sort -k1,1n -k2 | head -n 3 | cut -d" " -f2 | paste -sd" " | sed 's/ /, /g'
 }
 
-# Maven's lines that say something about a test, a warning or an error.
-calm() {
-    grep --line-buffered -vE '^(.\[0m)*\[INFO\] ( T E S T|Scanning|Building|---|BUILD|Total|Finished|Nothing|Copying|Recompiling|Compiling|Using|Skip|Add|Wrote|Test Source|skip|  from|Results|Tests run:.*[0-9]$)|^\[INFO\] *$|^(.\[0m)*$' ||
-        return "${PIPESTATUS[0]}"
-    return "${PIPESTATUS[0]}"
+# Reads Maven's output. Prints warnings and errors at once, a progress line every PROGRESS_SECONDS, and at the end the logs of the
+# test classes that failed or never finished.
+show_progress() {
+    local line part='' status class classes=0 tests=0 failures=() due=$((SECONDS + PROGRESS_SECONDS))
+    local -A running=()
+    while true; do
+        status=0
+        IFS= read -r -t 1 line || status=$?
+        part+=$line # a timeout can split a line
+        if ((status <= 128)); then
+            line=${part//$'\e[0m'/} part=''
+            if [[ $line =~ ^\[INFO\]\ Running\ (.+)$ ]]; then
+                running[${BASH_REMATCH[1]}]=1
+            elif [[ $line =~ ^\[([A-Z]+)\]\ Tests\ run:\ ([0-9]+),.*\ --\ in\ (.+)$ ]]; then
+                class=${BASH_REMATCH[3]} classes=$((classes + 1)) tests=$((tests + BASH_REMATCH[2]))
+                [[ ${BASH_REMATCH[1]} != ERROR ]] || failures+=("$class")
+                unset 'running[$class]'
+            fi
+            [[ $line =~ $MAVEN_NOISE ]] || printf '%s\n' "$line"
+            ((status == 0)) || break
+        fi
+        if ((SECONDS >= due)); then
+            due=$((SECONDS + PROGRESS_SECONDS))
+            line=$(printf '%s\n' "${!running[@]}" | sed 's/.*\.//' | sort | paste -sd' ')
+            say "$(elapsed) $tests tests in $classes classes finished, ${#failures[@]} classes failed${line:+; running $line}"
+        fi
+    done
+    for class in "${failures[@]}" "${!running[@]}"; do
+        show_log "$class"
+    done
+}
+
+elapsed() { printf '%d:%02d' $((SECONDS / 60)) $((SECONDS % 60)); }
+
+# Prints what a test class wrote to stdout and stderr.
+show_log() {
+    local log=$TARGET/surefire-reports/$1-output.txt
+    [[ -s $log ]] || return 0
+    echo "---- output of $1 (${log#"$ROOT"/})"
+    cat "$log"
+    echo "---- end of the output of $1"
+}
+
+list_slowest() {
+    sed -nE 's/.*Time elapsed: ([0-9]+)[0-9.]* s.* -- in .*\.([^.]+)$/\1 \2/p' "$TARGET/test.log" | sort -rn |
+        awk 'NR <= 5 { printf "%s%s %d s", (NR > 1 ? ", " : ""), $2, $1 }'
 }
 
 # Ends with the counts on a line of their own. Under CI a skipped test is a failure: there, everything must be able to run.
@@ -125,6 +171,8 @@ summarise() {
     if ((failed > 0)); then
         status=1
     fi
+    ((tests == 0)) || say "took $(elapsed); slowest: $(list_slowest)"
+    say "Maven's log is target/test.log; the output of each class is in target/surefire-reports"
     echo "$passed passed, $failed failed, $skipped skipped"
     exit "$status"
 }
