@@ -29,9 +29,13 @@ class FirstSetupTest {
             // Both nodes have the same id, so the later one never gets its peer's connections.
             weir.begin(clustered(lab, weir, 2)).await(line -> line.contains(" ready: "));
 
-            assertThat(second.run("sh %s %s || true"
-                            .formatted(Path.of("cluster-config/weir-ready").toAbsolutePath(), weir.pins())))
-                    .startsWith("not ready: this node takes no part in the cluster");
+            String check = "sh %s %s || true"
+                    .formatted(Path.of("cluster-config/weir-ready").toAbsolutePath(), weir.pins());
+            Await.until("the node has found the peer with its id", () -> {
+                String answer = second.run(check);
+                assertThat(answer).startsWith("not ready: ");
+                return answer.startsWith("not ready: this node takes no part in the cluster");
+            });
         }
     }
 

@@ -167,7 +167,7 @@ final class LeavingRows {
                             story.node(setup -> setup.withholding(false, LOOPBACK_TARGET));
                             Packet syn = story.syn(LOOPBACK_TARGET, VIP);
                             story.here(Side.LOOPBACK, syn)
-                                    .rejected(RejectRows.reset(syn, RST | ACK, 0, Story.CLIENT_ISN + 1));
+                                    .rejected(RejectRows.reset(syn, RST | ACK, 0, Story.CLIENT_ISN + 1 + 3));
                         })
                         .counting(Reason.REJECTED),
                 Row.of("what a target says to its own connection of a client's port is left to it", story -> {
