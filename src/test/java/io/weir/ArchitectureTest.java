@@ -32,6 +32,7 @@ class ArchitectureTest {
                     "cli",
                     "node",
                     "admin",
+                    "api",
                     "dataplane",
                     "cluster",
                     "stats",

@@ -125,7 +125,7 @@ class ProgramLabTest {
             assertThat(hidden.output())
                     .contains("the data path under " + PINS + " is hidden here", "nsenter --net=/run/netns/");
         }
-        try (Program status = weir("status", "--pin-path", PINS.toString())) {
+        try (Program status = weir("status", "-v", "--pin-path", PINS.toString())) {
             assertThat(status.exitCode()).as(status.output()).isZero();
             assertThat(status.output())
                     .contains("front")
@@ -159,6 +159,7 @@ class ProgramLabTest {
             try (Program status = Program.start(
                     List.of("nsenter", "--target", String.valueOf(program.pid()), "--net", "--mount"),
                     "status",
+                    "-v",
                     "--pin-path",
                     "/sys/fs/bpf/weir")) {
                 assertThat(status.exitCode()).as(status.output()).isZero();

@@ -1,12 +1,12 @@
 package io.weir.cli;
 
+import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.SerializationFeature;
-import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.weir.admin.views.ViewJson;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
@@ -14,8 +14,7 @@ import java.util.Optional;
 /** Writes and reads JSON. Field names are in kebab case, as in the configuration file. */
 public final class CliJson {
 
-    private static final ObjectMapper MAPPER = JsonMapper.builder()
-            .propertyNamingStrategy(PropertyNamingStrategies.KEBAB_CASE)
+    private static final ObjectMapper MAPPER = ViewJson.mapper(new JsonFactory())
             .enable(SerializationFeature.INDENT_OUTPUT)
             .build();
 
@@ -29,9 +28,9 @@ public final class CliJson {
         }
     }
 
-    /** Writes a node on one line. */
-    public static String line(JsonNode view) {
-        return view.toString();
+    /** Writes a value on one line. */
+    public static String line(Object view) {
+        return MAPPER.valueToTree(view).toString();
     }
 
     /** Converts an object to maps, lists and plain values. */

@@ -109,7 +109,8 @@ class DrainTest {
             try (Program waiting = verb(control, "drain", target, "--wait", "--proxy", "web")) {
                 waiting.await(line -> line.contains("gets no new connections; 1 left"));
                 assertThat(control.ask(50)).isEqualTo(Map.of("web1", 50));
-                assertThat(verb(control, "status").finish()).anyMatch(line -> line.contains(target + "      50    0"));
+                assertThat(verb(control, "status").finish())
+                        .anyMatch(line -> line.contains(target + "      50          0"));
                 assertThat(waiting.isAlive()).isTrue();
                 assertThat(kept.ask()).isEqualTo("web2");
                 kept.close();

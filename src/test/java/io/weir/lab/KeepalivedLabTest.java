@@ -108,9 +108,9 @@ class KeepalivedLabTest {
 
         weir.write(good);
         assertThat(String.join("\n", command("status").output()))
-                .containsPattern("outage for .*: the VIP " + VIP)
-                .containsPattern("outage for .*: .*net/ipv4/conf/back1/forwarding=1")
-                .containsPattern("outage for .*: the last reload failed.*max-conections")
+                .containsPattern("problem for .*: the VIP " + VIP)
+                .containsPattern("problem for .*: .*net/ipv4/conf/back1/forwarding=1")
+                .containsPattern("problem for .*: the last reload failed.*max-conections")
                 .doesNotContain("warning: somebody");
         assertThat(get("8081/ready")).contains("not-ready", VIP);
         assertThat(get("9090/metrics"))

@@ -2,9 +2,13 @@ package io.weir.cli.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import io.weir.admin.HttpError;
+import io.weir.admin.HttpError.ErrorView;
+import io.weir.admin.routes.StatusRoutes.ReadyView;
 import io.weir.cli.CliJson;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
+import io.weir.cli.ViewReader;
 import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -135,8 +139,7 @@ public final class NodeClient {
     }
 
     private Optional<JsonNode> unless(String code, Response response) {
-        boolean isExpected = response.status() >= 400
-                && parsed(response).path("code").asText().equals(code);
+        boolean isExpected = response.status() >= 400 && error(response).code().equals(code);
         return isExpected ? Optional.empty() : Optional.of(answer(response));
     }
 
@@ -164,10 +167,7 @@ public final class NodeClient {
             http.getOutputStream().close();
             if (http.getResponseCode() >= 400) {
                 InputStream error = http.getErrorStream();
-                throw refusal(
-                        http.getResponseCode(),
-                        parsed(new Response(
-                                http.getResponseCode(), error == null ? new byte[0] : error.readAllBytes())));
+                throw refusal(new Response(http.getResponseCode(), error == null ? new byte[0] : error.readAllBytes()));
             }
             BufferedReader lines =
                     new BufferedReader(new InputStreamReader(http.getInputStream(), StandardCharsets.UTF_8));
@@ -199,27 +199,31 @@ public final class NodeClient {
     }
 
     private JsonNode answer(Response response) {
-        JsonNode answer = parsed(response);
         if (response.status() >= 400) {
-            throw refusal(response.status(), answer);
+            throw refusal(response);
         }
-        return answer;
+        return parsed(response);
     }
 
-    /** @param why why the node is not ready; empty if it is */
-    public record Readiness(Optional<String> why) {}
+    private ErrorView error(Response response) {
+        return ViewReader.read(parsed(response), ErrorView.class);
+    }
 
     /** Whether the node is ready. Needs no key. */
-    public Readiness ready() {
+    public ReadyView ready() {
         Response response = send("GET", "/ready", Optional.empty());
-        JsonNode answer = parsed(response);
-        if (response.status() != 200 && !answer.path("code").asText().equals("not-ready")) {
-            throw refusal(response.status(), answer);
+        if (response.status() != 200) {
+            ErrorView error = error(response);
+            if (!error.code().equals("not-ready")) {
+                throw refusal(response);
+            }
+            return new ReadyView(false, error.error());
         }
-        if (response.status() == 200 && !answer.path("ready").asBoolean()) {
+        ReadyView ready = ViewReader.read(parsed(response), ReadyView.class);
+        if (!ready.ready()) {
             throw foreign("it does not say whether it is ready");
         }
-        return new Readiness(Optional.ofNullable(answer.path("error").textValue()));
+        return ready;
     }
 
     private Response send(String method, String path, Optional<Map<String, ?>> body) {
@@ -335,9 +339,10 @@ public final class NodeClient {
                 "what answers at " + address.url() + " is no weir (" + why + "): name the node with --url or -c");
     }
 
-    private CommandFailure refusal(int status, JsonNode answer) {
-        String message = answer.path("error").asText("HTTP " + status);
-        return switch (status) {
+    private CommandFailure refusal(Response response) {
+        ErrorView error = error(response);
+        String message = error.error().isEmpty() ? "HTTP " + response.status() : error.error();
+        return switch (response.status()) {
             case 401 ->
                 new CommandFailure(
                         ExitCode.UNSUPPORTED,
@@ -346,20 +351,18 @@ public final class NodeClient {
                                 + ": name its file with --key-file, or its configuration with -c");
             case 403 ->
                 new CommandFailure(ExitCode.UNSUPPORTED, "the node at " + address.url() + " refuses: " + message);
-            case 404 -> new CommandFailure(ExitCode.FAILED, message);
-            case 400, 422 -> new CommandFailure(ExitCode.USAGE, details(message, answer));
+
+            case 400, 422 -> new CommandFailure(ExitCode.USAGE, details(message, error.details()));
             default -> new CommandFailure(ExitCode.FAILED, message);
         };
     }
 
     /** The details of a refusal, one line each. */
-    private static List<String> details(String message, JsonNode answer) {
-        JsonNode details = answer.path("details");
+    private static List<String> details(String message, List<HttpError.Detail> details) {
         return details.size() < 2
                 ? List.of(message.replaceFirst("^\\?", "")) // A query parameter is an argument here.
-                : details.valueStream()
-                        .map(detail -> detail.path("path").asText() + ": "
-                                + detail.path("message").asText())
+                : details.stream()
+                        .map(detail -> detail.path() + ": " + detail.message())
                         .toList();
     }
 

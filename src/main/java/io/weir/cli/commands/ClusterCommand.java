@@ -1,15 +1,22 @@
 package io.weir.cli.commands;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.admin.routes.RevisionRoutes.DifferencesView;
+import io.weir.admin.routes.RevisionRoutes.InvitationView;
+import io.weir.admin.views.ClusterViews.ClusterNodeView;
+import io.weir.admin.views.ClusterViews.ClusterView;
+import io.weir.admin.views.ClusterViews.FlowsView;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
+import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.DifferencesPage;
-import io.weir.cli.render.NodeStatus;
 import io.weir.cli.render.Table;
-import java.util.ArrayList;
+import io.weir.cli.render.TextFormat;
 import java.util.List;
-import java.util.Map;
+import java.util.Locale;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -58,149 +65,98 @@ final class ClusterCommand extends NodeCommand {
     int call(NodeClient node) {
         return switch (what) {
             case "nodes" -> nodes(node);
-            case "sync" -> sync(node);
+            case "sync" -> showMessage(node.post("cluster/sync"));
             case "diff" -> diff(node);
             case "invite" -> invite(node);
-            case "forget" -> forget(node);
+            case "forget" -> showMessage(node.delete(NodeClient.path("cluster", "nodes", peer)));
             default -> status(node);
         };
     }
 
     private int status(NodeClient node) {
-        JsonNode status = node.get("cluster/status");
-        show(status, () -> {
-            print(status);
+        show(node.get("cluster/status"), ClusterView.class, cluster -> {
+            print(cluster);
             node.find("cluster/diff")
-                    .map(DifferencesPage::new)
-                    .ifPresent(page -> page.summary().forEach(out()::println));
+                    .ifPresent(diff -> differences(diff).summary().forEach(out()::println));
         });
         return ExitCode.DONE;
     }
 
-    private void print(JsonNode status) {
-        if (status.path("status").asText().equals("disabled")) {
+    private void print(ClusterView cluster) {
+        if (cluster.status().equals("disabled")) {
             out().println("the node has no cluster: write :cluster {:enabled true} under :settings, and restart it");
             return;
         }
-        out().println(name(status, status.path("node-id").asText()) + " at "
-                + status.path("address").asText() + ", " + counted(status.path("nodes")) + " in the cluster");
-        if (status.path("trouble").isTextual()) {
-            String what = status.path("status").asText().equals("stood-back") ? "it takes no part: " : "alone: ";
-            out().println(what + status.path("trouble").asText());
-        }
-        if (status.path("behind").isTextual()) {
-            out().println("not ready: " + status.path("behind").asText());
-        }
-        if (status.path("insecure").asBoolean()) {
+        // Nodes of earlier versions send no names.
+        UnaryOperator<String> name = id -> cluster.nodeNames().getOrDefault(id, id);
+        String states = cluster.nodes().entrySet().stream()
+                .filter(state -> state.getValue() > 0)
+                .map(state -> state.getValue() + " " + state.getKey())
+                .collect(Collectors.joining(", "));
+        out().println(name.apply(cluster.nodeId().orElse("")) + " at "
+                + cluster.address().orElse("") + ", " + states + " in the cluster");
+        String role = cluster.status().equals("stood-back") ? "it takes no part: " : "alone: ";
+        cluster.trouble().ifPresent(trouble -> out().println(role + trouble));
+        cluster.behind().ifPresent(behind -> out().println("not ready: " + behind));
+        if (cluster.insecure()) {
             out().println("insecure: whoever reaches the port can join; write a :keyring-file");
         }
-        printOldPeers(status);
-        out().println();
-        flows(status).print(out());
-        Table refused = new Table("REFUSED OF PEERS", "COUNT");
-        boolean any = false;
-        for (Map.Entry<String, JsonNode> reason : status.path("refused").properties()) {
-            if (reason.getValue().asLong() > 0) {
-                any = true;
-                refused.row(reason.getKey(), reason.getValue().asLong());
-            }
-        }
-        if (any) {
-            out().println();
-            refused.print(out());
-        }
-    }
-
-    /** A node of an earlier version tells no names. */
-    private static String name(JsonNode status, String id) {
-        return status.path("node-names").path(id).asText(id);
-    }
-
-    private void printOldPeers(JsonNode status) {
-        List<String> peers = status.path("without-forward-secrecy")
-                .valueStream()
-                .map(id -> name(status, id.asText()))
-                .toList();
-        if (!peers.isEmpty()) {
-            out().println("links without forward secrecy: to " + String.join(", ", peers)
+        List<String> oldPeers =
+                cluster.withoutForwardSecrecy().stream().map(name).toList();
+        if (!oldPeers.isEmpty()) {
+            out().println("links without forward secrecy: to " + String.join(", ", oldPeers)
                     + "; upgrade them, then write :require-forward-secrecy true");
         }
+        connections(cluster.sync(), name).printSection(out());
+        Table refused = new Table("REFUSED OF PEERS", "COUNT");
+        cluster.refused().entrySet().stream()
+                .filter(reason -> reason.getValue() > 0)
+                .forEach(reason -> refused.row(reason.getKey(), reason.getValue()));
+        refused.printSection(out());
     }
 
-    /** The number of nodes in each state, as in "2 alive, 1 dead". */
-    private static String counted(JsonNode nodes) {
-        List<String> parts = new ArrayList<>();
-        nodes.properties().forEach(state -> {
-            if (state.getValue().asInt() > 0) {
-                parts.add(state.getValue().asInt() + " " + state.getKey());
-            }
-        });
-        return String.join(", ", parts);
-    }
-
-    private static Table flows(JsonNode status) {
-        JsonNode sync = status.path("sync");
+    private static Table connections(FlowsView sync, UnaryOperator<String> name) {
         Table table = new Table("CONNECTIONS", "COUNT");
-        table.row("own, told to peers", sync.path("own").asLong());
-        table.row("own, unprotected", sync.path("unprotected").asLong());
-        sync.path("shadows-by-owner")
-                .properties()
-                .forEach(owner -> table.row(
-                        "of " + name(status, owner.getKey()) + ", held ready",
-                        owner.getValue().asLong()));
-        table.row("taken over", sync.path("promoted").asLong());
-        table.row("lag p50, ms", milliseconds(sync.path("lag-p50-ms")));
-        table.row("lag p99, ms", milliseconds(sync.path("lag-p99-ms")));
+        table.row("own, sent to peers", sync.own());
+        table.row("own, unprotected", sync.unprotected());
+        sync.shadowsByOwner().forEach((owner, count) -> table.row("of " + name.apply(owner) + ", replicated", count));
+        table.row("taken over", sync.promoted());
+        table.row("lag p50, ms", String.format(Locale.ROOT, "%.1f", sync.lagP50Ms()));
+        table.row("lag p99, ms", String.format(Locale.ROOT, "%.1f", sync.lagP99Ms()));
         return table;
-    }
-
-    private static String milliseconds(JsonNode time) {
-        return String.format(java.util.Locale.ROOT, "%.1f", time.asDouble());
     }
 
     private int nodes(NodeClient node) {
         JsonNode nodes = node.get("cluster/nodes");
-        show(nodes, () -> {
-            Table table = new Table("NODE", "STATE", "SINCE", "ADDRESS", "SHADOWS", "IN SYNC");
-            nodes.properties().forEach(entry -> {
-                JsonNode one = entry.getValue();
-                boolean isSelf = one.path("self").asBoolean();
-                table.row(
-                        one.path("name").asText(entry.getKey()),
-                        one.path("state").asText(),
-                        NodeStatus.since(one.path("since-ms")),
-                        one.path("address").asText(),
-                        isSelf ? "-" : one.path("shadows").asText(),
-                        isSelf ? "this node" : one.path("in-sync").asBoolean() ? "yes" : "no");
-            });
-            table.print(out());
+        Table table = new Table("NODE", "STATE", "SINCE", "ADDRESS", "SHADOWS", "IN SYNC");
+        nodes.forEachEntry((id, json) -> {
+            ClusterNodeView member = ViewReader.read(json, ClusterNodeView.class);
+            table.row(
+                    member.name().isEmpty() ? id : member.name(),
+                    TextFormat.word(member.state()),
+                    TextFormat.duration(member.sinceMs()),
+                    member.address(),
+                    member.self() ? "-" : member.shadows(),
+                    member.self() ? "this node" : member.inSync() ? "yes" : "no");
         });
+        show(nodes, () -> table.print(out()));
         return ExitCode.DONE;
     }
 
     private int diff(NodeClient node) {
-        JsonNode answer = node.get("cluster/diff");
-        DifferencesPage page = new DifferencesPage(answer);
-        show(answer, () -> page.print(out()));
+        JsonNode response = node.get("cluster/diff");
+        DifferencesPage page = differences(response);
+        show(response, () -> page.print(out()));
         return page.summary().isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
     }
 
+    private static DifferencesPage differences(JsonNode response) {
+        return new DifferencesPage(ViewReader.read(response, DifferencesView.class));
+    }
+
     private int invite(NodeClient node) {
-        JsonNode answer = node.post("cluster/invite");
-        show(answer, () -> out().println(answer.path("command").asText()));
+        show(node.post("cluster/invite"), InvitationView.class, invitation -> out().println(invitation.command()));
         note("run this on the new node within ten minutes; it works once, and whoever has it gets the cluster's key");
         return ExitCode.DONE;
-    }
-
-    private int forget(NodeClient node) {
-        JsonNode done = node.delete(NodeClient.path("cluster", "nodes", peer));
-        show(done, () -> out().println(done.path("message").asText()));
-        return ExitCode.DONE;
-    }
-
-    private int sync(NodeClient node) {
-        JsonNode done = node.post("cluster/sync");
-        show(done, () -> out().println(done.path("message").asText()));
-        return done.path("success").asBoolean() ? ExitCode.DONE : ExitCode.FAILED;
     }
 }

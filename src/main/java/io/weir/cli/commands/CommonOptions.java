@@ -8,7 +8,7 @@ final class CommonOptions {
     @Option(
             names = {"-v", "--verbose"},
             description = "Say more, with stack traces")
-    private boolean verbose;
+    boolean verbose;
 
     @Option(
             names = {"-h", "--help"},

@@ -1,11 +1,12 @@
 package io.weir.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.weir.admin.routes.ConnectionRoutes.CountView;
+import io.weir.admin.routes.ConnectionRoutes.EndedView;
 import io.weir.cli.CliJson;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
+import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.ConnectionPrinter;
 import io.weir.model.Plural;
@@ -39,16 +40,15 @@ record ConnectionDeletion(CommandServices services, Map<String, Optional<String>
 
     /** @return the exit code */
     int run(NodeClient node, PrintWriter out, boolean json) {
-        long count = node.get(NodeClient.path("connections/count", query))
-                .path("count")
-                .asLong();
+        long count = ViewReader.read(node.get(NodeClient.path("connections/count", query)), CountView.class)
+                .count();
         if (count > 0 && !yes && !isWanted(node, count, out)) {
             out.println("no connection was ended");
             return ExitCode.FAILED;
         }
         long ended = count == 0 && !yes ? 0 : end(node);
         if (json) {
-            out.println(CliJson.write(JsonNodeFactory.instance.objectNode().put("ended", ended)));
+            out.println(CliJson.write(new EndedView(ended)));
         } else {
             out.println(ended > 0 ? "ended " + text(ended) : "no connection matches the options");
         }
@@ -73,8 +73,8 @@ record ConnectionDeletion(CommandServices services, Map<String, Optional<String>
     private long end(NodeClient node) {
         Map<String, Optional<String>> wanted = new LinkedHashMap<>(query);
         wanted.put("all", all ? Optional.of("true") : Optional.empty());
-        JsonNode answer = node.delete(NodeClient.path("connections", wanted));
-        return answer.path("ended").asLong();
+        return ViewReader.read(node.delete(NodeClient.path("connections", wanted)), EndedView.class)
+                .ended();
     }
 
     private static String text(long count) {

@@ -2,6 +2,7 @@ package io.weir.cli.commands;
 
 import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
+import io.weir.cli.render.TextFormat;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
@@ -9,7 +10,6 @@ import io.weir.model.Protocol;
 import io.weir.model.TargetName;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiPredicate;
@@ -46,8 +46,8 @@ final class ConnectionOptions {
         query.put("proxy", Optional.ofNullable(proxy));
         query.put("target", target().map(Endpoint::toString));
         query.put("client", client().map(Cidr::toString));
-        query.put("protocol", protocol().map(ConnectionOptions::word));
-        query.put("state", state().map(ConnectionOptions::word));
+        query.put("protocol", protocol().map(TextFormat::word));
+        query.put("state", state().map(TextFormat::word));
         return query;
     }
 
@@ -105,14 +105,10 @@ final class ConnectionOptions {
 
     private static <E extends Enum<E>> E constant(E[] all, String text) {
         return Arrays.stream(all)
-                .filter(one -> word(one).equals(text))
+                .filter(one -> TextFormat.word(one).equals(text))
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException("write "
-                        + Arrays.stream(all).map(ConnectionOptions::word).collect(Collectors.joining(" or "))
+                        + Arrays.stream(all).map(TextFormat::word).collect(Collectors.joining(" or "))
                         + ", not '" + text + "'"));
-    }
-
-    static String word(Enum<?> constant) {
-        return constant.name().toLowerCase(Locale.ROOT);
     }
 }

@@ -1,8 +1,6 @@
 package io.weir.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.weir.admin.routes.ConnectionRoutes.ConnectionView;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.ConnectionPrinter;
 import io.weir.model.Flow;
@@ -38,8 +36,7 @@ final class ConnectionRows {
             NodeClient.Pending page = coming.get();
             long left = limit - printer.printed() - PAGE_SIZE; // a page that has a next one is full
             coming = page.peek("next").filter(_ -> left > 0).map(next -> ask(node, query, Optional.of(next), left));
-            wanted = printer.print(
-                    page.answer().path("connections").valueStream().toList());
+            wanted = printer.print(page.answer().path("connections"));
         }
     }
 
@@ -61,7 +58,7 @@ final class ConnectionRows {
             Predicate<Flow> wanted,
             int limit,
             ConnectionPrinter printer) {
-        List<JsonNode> page = new ArrayList<>();
+        List<ConnectionView> page = new ArrayList<>();
         table.accept((flow, source) -> {
             if (wanted.test(flow)) {
                 page.add(of(flow, source));
@@ -76,32 +73,22 @@ final class ConnectionRows {
         printer.print(page);
     }
 
-    private static ObjectNode of(Flow flow, Optional<TranslatedSource> source) {
-        ObjectNode row = JsonNodeFactory.instance
-                .objectNode()
-                .put("protocol", ConnectionOptions.word(flow.protocol()))
-                .put("client", flow.client().toString())
-                .put("vip", flow.vip().toString())
-                .putNull("proxy")
-                .put("target", flow.target().toString())
-                .put(
-                        "source",
-                        source.map(translated -> translated.peer().toString()).orElse(null))
-                .put("state", ConnectionOptions.word(flow.state()))
-                .put("age-sec", flow.age().toSeconds())
-                .put("idle-sec", flow.idle().toSeconds())
-                .put("hello-read", flow.splice().isPresent())
-                .put("sni-route", flow.sniRoute().orElse(null));
-        flow.totals()
-                .ifPresentOrElse(
-                        totals -> row.put("packets-forward", totals.packetsToTarget())
-                                .put("bytes-forward", totals.bytesToTarget())
-                                .put("packets-reverse", totals.packetsToClient())
-                                .put("bytes-reverse", totals.bytesToClient()),
-                        () -> row.putNull("packets-forward")
-                                .putNull("bytes-forward")
-                                .putNull("packets-reverse")
-                                .putNull("bytes-reverse"));
-        return row;
+    private static ConnectionView of(Flow flow, Optional<TranslatedSource> source) {
+        return new ConnectionView(
+                flow.protocol(),
+                flow.client().toString(),
+                flow.vip().toString(),
+                Optional.empty(),
+                Optional.of(flow.target().toString()),
+                source.map(translated -> translated.peer().toString()),
+                flow.state(),
+                flow.age().toSeconds(),
+                flow.idle().toSeconds(),
+                flow.splice().isPresent(),
+                flow.sniRoute(),
+                flow.totals().map(Flow.Totals::packetsToTarget),
+                flow.totals().map(Flow.Totals::bytesToTarget),
+                flow.totals().map(Flow.Totals::packetsToClient),
+                flow.totals().map(Flow.Totals::bytesToClient));
     }
 }

@@ -1,6 +1,7 @@
 package io.weir.cli.commands;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.admin.routes.ConnectionRoutes.FailuresView;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
@@ -118,7 +119,7 @@ final class ConnectionsCommand extends PrintingCommand {
                     throw new CommandFailure(ExitCode.UNREACHABLE, "only a node knows failed connections");
                 },
                 this::note);
-        show(answer, () -> FailureRows.printLatest(answer, out()));
+        show(answer, FailuresView.class, failures -> FailureRows.print(failures, out()));
         return ExitCode.DONE;
     }
 

@@ -1,17 +1,19 @@
 package io.weir.cli.commands;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.weir.admin.views.TargetViews.DrainView;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
+import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.DrainRows;
+import io.weir.engine.DrainStatus;
 import io.weir.model.ControlPlane;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -87,17 +89,24 @@ final class DrainCommand extends NodeCommand {
                 ? node.postUnlessDone("drains", request).map(this::ofProxy).orElseGet(() -> drains(node))
                 : ofProxy(node.post("drains", request));
         if (!wait) {
-            show(begun, () -> DrainRows.print(begun, out()));
+            print(begun);
             return ExitCode.DONE;
         }
         if (!isJson()) {
-            out().println(target + " gets no new connections; " + DrainRows.remaining(begun));
+            out().println(target + " gets no new connections; "
+                    + DrainRows.remaining(ViewReader.list(begun, DrainView.class)));
         }
         JsonNode ended = await(node, begun);
-        show(ended, () -> DrainRows.print(ended, out()));
-        return ended.findValuesAsText("status").stream().allMatch("completed"::equals)
-                ? ExitCode.DONE
-                : ExitCode.FAILED;
+        print(ended);
+        return states(ended).allMatch(state -> state == DrainStatus.State.COMPLETED) ? ExitCode.DONE : ExitCode.FAILED;
+    }
+
+    private void print(JsonNode drains) {
+        show(drains, () -> DrainRows.print(ViewReader.list(drains, DrainView.class), out()));
+    }
+
+    private static Stream<DrainStatus.State> states(JsonNode drains) {
+        return ViewReader.list(drains, DrainView.class).stream().map(DrainView::status);
     }
 
     /**
@@ -105,19 +114,16 @@ final class DrainCommand extends NodeCommand {
      * callers started.
      */
     private JsonNode ofProxy(JsonNode drains) {
-        ArrayNode ofProxy = JsonNodeFactory.instance.arrayNode();
-        drains.forEach(drain -> {
-            if (proxy == null || drain.path("proxy-name").asText().equals(proxy)) {
-                ofProxy.add(drain);
-            }
-        });
-        return ofProxy;
+        return ViewReader.filter(
+                drains,
+                DrainView.class,
+                drain -> proxy == null || drain.proxyName().equals(proxy));
     }
 
     private JsonNode await(NodeClient node, JsonNode begun) {
         JsonNode now = begun;
         long answered = System.nanoTime();
-        while (now.findValuesAsText("status").contains("draining")) {
+        while (states(now).anyMatch(state -> state == DrainStatus.State.DRAINING)) {
             try {
                 Thread.sleep(POLL_INTERVAL);
             } catch (InterruptedException interrupted) {
@@ -140,10 +146,7 @@ final class DrainCommand extends NodeCommand {
         return node.find(NodeClient.path("drains", target))
                 .map(this::ofProxy)
                 .filter(drains -> !drains.isEmpty())
-                .orElseThrow(this::undone);
-    }
-
-    private CommandFailure undone() {
-        return new CommandFailure(ExitCode.FAILED, "the drain of " + target + " was undone before it was over");
+                .orElseThrow(() -> new CommandFailure(
+                        ExitCode.FAILED, "the drain of " + target + " was undone before it was over"));
     }
 }

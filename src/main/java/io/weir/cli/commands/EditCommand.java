@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.commands;
 
+import io.weir.admin.routes.RevisionRoutes.RevisionTextView;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
+import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,7 +30,7 @@ final class EditCommand extends TextCommand {
 
     @Override
     int call(NodeClient node) {
-        String text = marked(node.get("revisions/current"));
+        String text = marked(ViewReader.read(node.get("revisions/current"), RevisionTextView.class), "");
         try {
             Path file = Files.createTempFile("weir-", ".edn");
             Files.writeString(file, text);

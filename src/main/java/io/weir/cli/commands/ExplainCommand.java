@@ -7,6 +7,7 @@ import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.BackupNote;
 import io.weir.cli.render.Table;
+import io.weir.stats.diagnosis.Explanation;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -59,13 +60,12 @@ final class ExplainCommand extends NodeCommand {
                         Optional.of(String.valueOf(udp)),
                         "sni",
                         Optional.ofNullable(sni))));
-        show(answer, () -> {
+        show(answer, Explanation.class, explanation -> {
             Table table = new Table("STEP", "");
             String last = "";
-            for (JsonNode step : answer.path("steps")) {
-                String name = step.path("name").asText();
-                table.row(name.equals(last) ? "" : name, step.path("text").asText());
-                last = name;
+            for (Explanation.Step step : explanation.steps()) {
+                table.row(step.name().equals(last) ? "" : step.name(), step.text());
+                last = step.name();
             }
             table.printWrapped(out());
         });

@@ -1,15 +1,18 @@
 package io.weir.cli.commands;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.weir.admin.routes.ProbeRoutes.CheckView;
+import io.weir.admin.views.TargetViews.TargetHealthView;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
+import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
-import io.weir.cli.render.NodeStatus;
-import io.weir.cli.render.TargetRows;
+import io.weir.cli.render.TargetRow;
+import io.weir.cli.render.TextFormat;
 import io.weir.model.Endpoint;
+import io.weir.model.Spelling;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -34,7 +37,6 @@ import picocli.CommandLine.Parameters;
         })
 final class HealthCommand extends NodeCommand {
 
-    private static final List<String> COLUMNS = List.of("HEALTH", "SINCE", "FORCED", "LAST ERROR");
     private static final Set<String> FORCE_VALUES = Set.of("healthy", "unhealthy", "auto");
 
     @Parameters(index = "0", arity = "0..1", paramLabel = "PROXY", description = "Only of this proxy")
@@ -85,8 +87,10 @@ final class HealthCommand extends NodeCommand {
     @Override
     int call(NodeClient node) {
         if (proxy == null || target == null) {
-            JsonNode health = proxy == null ? node.get("health") : arrayOf(node.get(NodeClient.path("health", proxy)));
-            show(health, () -> print(TargetRows.of(health)));
+            JsonNode health = proxy == null
+                    ? node.get("health")
+                    : JsonNodeFactory.instance.arrayNode().add(node.get(NodeClient.path("health", proxy)));
+            show(health, () -> print(TargetRow.json(health)));
             return ExitCode.DONE;
         }
         return oneTarget(node, proxy, target(target));
@@ -99,17 +103,16 @@ final class HealthCommand extends NodeCommand {
         }
         JsonNode answer =
                 force == null ? node.get(NodeClient.path("health", proxy)) : node.put(path, Map.of("status", force));
-        ArrayNode rows = JsonNodeFactory.instance.arrayNode();
-        TargetRows.of(arrayOf(answer)).forEach(row -> {
-            if (row.path("target-id").asText().equals(target.toString())) {
-                rows.add(row);
-            }
-        });
+        JsonNode all = TargetRow.json(List.of(answer));
+        JsonNode rows = ViewReader.filter(
+                all, TargetHealthView.class, row -> row.targetId().equals(target.toString()));
         if (rows.isEmpty()) {
-            throw new CommandFailure(
-                    ExitCode.FAILED,
-                    "proxy '" + proxy + "' has no target " + target
-                            + SpellingHint.nearest(target.toString(), answer.findValuesAsText("target-id")));
+            List<String> known = ViewReader.list(all, TargetHealthView.class).stream()
+                    .map(TargetHealthView::targetId)
+                    .toList();
+            String hint =
+                    known.isEmpty() ? "" : "; the nearest known one is " + Spelling.nearest(target.toString(), known);
+            throw new CommandFailure(ExitCode.FAILED, "proxy '" + proxy + "' has no target " + target + hint);
         }
         show(rows, () -> print(rows));
         return ExitCode.DONE;
@@ -122,55 +125,36 @@ final class HealthCommand extends NodeCommand {
         return node.post("checks", request);
     }
 
-    private int printResult(JsonNode result) {
-        boolean passed = result.path("success").asBoolean();
-        String latency = result.path("latency-ms").isNumber()
-                ? " in " + result.path("latency-ms").asText() + " ms"
-                : "";
-        show(
-                result,
-                () -> out().println((passed ? "passed" : result.path("made").asBoolean() ? "failed" : "not made")
-                        + latency + ": " + result.path("message").asText()));
-        return passed ? ExitCode.DONE : ExitCode.FAILED;
+    private int printResult(JsonNode response) {
+        CheckView result = ViewReader.read(response, CheckView.class);
+        String outcome = result.success() ? "passed" : result.made() ? "failed" : "not made";
+        String latency =
+                result.latencyMs().map(millis -> " in " + millis + " ms").orElse("");
+        show(response, () -> out().println(outcome + latency + ": " + result.message()));
+        return result.success() ? ExitCode.DONE : ExitCode.FAILED;
     }
 
-    private static ArrayNode arrayOf(JsonNode health) {
-        return JsonNodeFactory.instance.arrayNode().add(health);
+    /** Prints the rows, with a column for the checking nodes if the nodes share the checks. */
+    private void print(JsonNode json) {
+        List<TargetRow> rows = ViewReader.list(json, TargetRow.class);
+        boolean isShared =
+                rows.stream().anyMatch(row -> !row.health().checkedBy().isEmpty());
+        List<String> headings = isShared
+                ? List.of("HEALTH", "SINCE", "FORCED", "CHECKED BY", "LAST ERROR")
+                : List.of("HEALTH", "SINCE", "FORCED", "LAST ERROR");
+        TargetRow.print(rows, out(), headings, row -> cells(row.health(), isShared));
     }
 
-    /** Prints the rows. The table shows which nodes check a target if the nodes share the checks. */
-    private void print(ArrayNode rows) {
-        boolean isShared = false;
-        for (JsonNode row : rows) {
-            isShared |= !row.path("checked-by").isEmpty();
+    private static List<String> cells(TargetHealthView health, boolean isShared) {
+        List<String> cells = new ArrayList<>(List.of(
+                TextFormat.word(health.status()),
+                TextFormat.duration(health.sinceMs()),
+                health.forced().map(up -> up ? "up" : "down").orElse("-")));
+        if (isShared) {
+            List<String> nodes = health.checkedByNames().isEmpty() ? health.checkedBy() : health.checkedByNames();
+            cells.add(nodes.isEmpty() ? health.checkedHere() ? "this node" : "-" : String.join(", ", nodes));
         }
-        print(rows, isShared);
-    }
-
-    private void print(ArrayNode rows, boolean isShared) {
-        TargetRows.print(
-                rows,
-                out(),
-                isShared ? List.of("HEALTH", "SINCE", "FORCED", "CHECKED BY", "LAST ERROR") : COLUMNS,
-                row -> {
-                    List<Object> cells = new ArrayList<>(List.of(
-                            row.path("status").asText(),
-                            NodeStatus.since(row.path("since-ms")),
-                            row.path("forced").isBoolean() ? row.path("forced").asBoolean() ? "up" : "down" : "-",
-                            row.path("last-error").asText().isEmpty()
-                                    ? "-"
-                                    : row.path("last-error").asText()));
-                    if (isShared) {
-                        cells.add(cells.size() - 1, checkers(row));
-                    }
-                    return cells;
-                });
-    }
-
-    private static String checkers(JsonNode row) {
-        List<String> nodes = new ArrayList<>();
-        row.path(row.has("checked-by-names") ? "checked-by-names" : "checked-by")
-                .forEach(node -> nodes.add(node.asText()));
-        return nodes.isEmpty() ? row.path("checked-here").asBoolean() ? "this node" : "-" : String.join(", ", nodes);
+        cells.add(health.lastError().isEmpty() ? "-" : health.lastError());
+        return cells;
     }
 }

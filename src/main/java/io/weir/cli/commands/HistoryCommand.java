@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.admin.routes.RevisionRoutes.HistoryView;
+import io.weir.admin.routes.RevisionRoutes.RevisionTextView;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.Table;
 import java.time.Instant;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -27,31 +29,31 @@ final class HistoryCommand extends NodeCommand {
 
     @Override
     int call(NodeClient node) {
-        JsonNode answer = node.get(revision == null ? "revisions" : NodeClient.path("revisions", revision));
-        show(
-                answer,
-                revision == null
-                        ? () -> list(answer)
-                        : () -> TextCommand.markedWithLists(answer).lines().forEach(out()::println));
+        if (revision == null) {
+            show(node.get("revisions"), HistoryView.class, this::list);
+        } else {
+            show(
+                    node.get(NodeClient.path("revisions", revision)),
+                    RevisionTextView.class,
+                    text -> TextCommand.markedWithLists(text).lines().forEach(out()::println));
+        }
         return ExitCode.DONE;
     }
 
-    private void list(JsonNode history) {
-        Table table = new Table("REVISION", "STATE", "TIME", "NODE", "AUTHOR", "CHANGE");
-        history.path("revisions")
-                .forEach(row -> table.row(
-                        row.path(row.path("state").asText().matches("lost|aside") ? "id" : "number")
-                                .asText(),
-                        row.path("state").asText(),
-                        Instant.ofEpochSecond(row.path("time-ms").asLong() / 1000)
-                                .toString(),
-                        row.path("node").asText(),
-                        row.path("author").asText(),
-                        row.path("note").asText()));
-        table.print(out());
-        if (history.path("confirm-sec").isNumber()) {
-            out().println("the newest takes itself back in "
-                    + history.path("confirm-sec").asLong() + " s unless 'weir confirm' follows");
-        }
+    private void list(HistoryView history) {
+        new Table("REVISION", "STATE", "TIME", "NODE", "AUTHOR", "CHANGE")
+                .rows(
+                        history.revisions(),
+                        row -> List.of(
+                                row.state().matches("lost|aside") ? row.id() : row.number(),
+                                row.state(),
+                                Instant.ofEpochSecond(row.timeMs() / 1000),
+                                row.node(),
+                                row.author(),
+                                row.note()))
+                .print(out());
+        history.confirmSec()
+                .ifPresent(seconds -> out().println(
+                                "the newest takes itself back in " + seconds + " s unless 'weir confirm' follows"));
     }
 }

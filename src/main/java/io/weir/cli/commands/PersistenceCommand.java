@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.admin.routes.PersistenceRoutes.ClearedView;
+import io.weir.admin.routes.PersistenceRoutes.StoredClientsView;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.Table;
 import io.weir.model.Plural;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -58,28 +60,27 @@ final class PersistenceCommand extends NodeCommand {
                         "client", Optional.ofNullable(client),
                         "server", Optional.ofNullable(server),
                         "all", Optional.of("true").filter(_ -> clear && all)));
-        JsonNode answer = clear ? node.delete(path) : node.get(path);
-        show(answer, () -> print(answer));
+        if (clear) {
+            show(
+                    node.delete(path),
+                    ClearedView.class,
+                    done -> out().println("forgot " + Plural.of(done.cleared(), "client")));
+        } else {
+            show(node.get(path), StoredClientsView.class, this::print);
+        }
         return ExitCode.DONE;
     }
 
-    private void print(JsonNode answer) {
-        if (clear) {
-            out().println("forgot " + Plural.of(answer.path("cleared").asInt(), "client"));
-            return;
+    private void print(StoredClientsView stored) {
+        if (stored.count() > 0) {
+            new Table("GROUP", "CLIENT", "SERVER", "EXPIRES")
+                    .rows(
+                            stored.clients(),
+                            row -> List.of(row.group(), row.client(), row.server(), row.expiresSec() + " s"))
+                    .print(out());
         }
-        JsonNode clients = answer.path("clients");
-        Table table = new Table("GROUP", "CLIENT", "SERVER", "EXPIRES");
-        clients.forEach(row -> table.row(
-                row.path("group").asText(),
-                row.path("client").asText(),
-                row.path("server").asText(),
-                row.path("expires-sec").asLong() + " s"));
-        int count = answer.path("count").asInt();
-        if (count > 0) {
-            table.print(out());
-        }
-        out().println((clients.size() < count ? "the first " + clients.size() + " of " : "")
-                + Plural.of(count, "stored client"));
+        int listed = stored.clients().size();
+        out().println((listed < stored.count() ? "the first " + listed + " of " : "")
+                + Plural.of(stored.count(), "stored client"));
     }
 }

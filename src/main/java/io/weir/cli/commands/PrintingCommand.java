@@ -1,9 +1,13 @@
 package io.weir.cli.commands;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.admin.routes.RouteResponse.Done;
 import io.weir.cli.CliJson;
+import io.weir.cli.ExitCode;
+import io.weir.cli.ViewReader;
 import java.io.PrintWriter;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -21,6 +25,10 @@ abstract class PrintingCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
+    final boolean isVerbose() {
+        return common.verbose;
+    }
+
     final boolean isJson() {
         return json;
     }
@@ -34,12 +42,24 @@ abstract class PrintingCommand implements Callable<Integer> {
         spec.commandLine().getErr().println("weir: " + line);
     }
 
-    /** Prints the JSON, or runs the code that prints the text. */
-    final void show(JsonNode view, Runnable page) {
+    /** Prints the value with {@code --json}, and otherwise runs the code that prints text. */
+    final void show(Object value, Runnable text) {
         if (json) {
-            out().println(CliJson.write(view));
+            out().println(CliJson.write(value));
         } else {
-            page.run();
+            text.run();
         }
+    }
+
+    /** Prints a node's response unchanged with {@code --json}, and otherwise reads it as a view and prints text. */
+    final <T extends Record> void show(JsonNode response, Class<T> view, Consumer<T> text) {
+        show(response, () -> text.accept(ViewReader.read(response, view)));
+    }
+
+    /** Prints a response that consists of a message, and returns the exit code for it. */
+    final int showMessage(JsonNode response) {
+        Done done = ViewReader.read(response, Done.class);
+        show(response, () -> out().println(done.message()));
+        return done.success() ? ExitCode.DONE : ExitCode.FAILED;
     }
 }

@@ -1,6 +1,6 @@
 package io.weir.cli.commands;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.weir.admin.routes.StatusRoutes.ReadyView;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
@@ -22,12 +22,8 @@ final class ReadyCommand extends NodeCommand {
 
     @Override
     int call(NodeClient node) {
-        NodeClient.Readiness readiness = node.ready();
-        boolean isReady = readiness.why().isEmpty();
-        String why = readiness.why().orElse("");
-        show(
-                JsonNodeFactory.instance.objectNode().put("ready", isReady).put("why", why),
-                () -> out().println(isReady ? "ready" : "not ready: " + why));
-        return isReady ? ExitCode.DONE : ExitCode.FAILED;
+        ReadyView view = node.ready();
+        show(view, () -> out().println(view.ready() ? "ready" : "not ready: " + view.why()));
+        return view.ready() ? ExitCode.DONE : ExitCode.FAILED;
     }
 }

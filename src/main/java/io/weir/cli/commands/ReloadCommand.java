@@ -1,9 +1,11 @@
 package io.weir.cli.commands;
 
+import io.weir.admin.routes.ConfigRoutes.ReloadView;
 import io.weir.cli.CliJson;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
+import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeAddress;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.client.NodeOrPins;
@@ -79,7 +81,8 @@ final class ReloadCommand extends PrintingCommand {
     private List<Change> ask(NodeClient client) {
         List<Change> changes;
         try {
-            changes = ChangesPage.read(client.post("reload"));
+            changes = ChangesPage.changes(
+                    ViewReader.read(client.post("reload"), ReloadView.class).changes());
         } catch (CommandFailure failed) {
             wasAsked = !isOutOfReach(failed);
             throw failed;

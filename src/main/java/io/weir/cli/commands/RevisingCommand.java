@@ -2,6 +2,7 @@
 package io.weir.cli.commands;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.admin.routes.RevisionRoutes.RevisionResultView;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.render.ChangesPage;
@@ -15,10 +16,10 @@ abstract class RevisingCommand extends NodeCommand {
 
     /** Prints the changes and their effects, and then the result. */
     final int report(JsonNode answer) {
-        show(answer, () -> {
-            ChangesPage.read(answer).forEach(change -> out().println(change.detailedLine()));
-            answer.path("effects").forEach(effect -> out().println(effect.asText()));
-            out().println(answer.path("message").asText());
+        show(answer, RevisionResultView.class, result -> {
+            ChangesPage.changes(result.changes()).forEach(change -> out().println(change.detailedLine()));
+            result.effects().forEach(out()::println);
+            out().println(result.message());
         });
         return ExitCode.DONE;
     }

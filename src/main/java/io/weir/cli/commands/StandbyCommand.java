@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.cli.CommandServices;
-import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -42,8 +40,6 @@ final class StandbyCommand extends NodeCommand {
 
     @Override
     int call(NodeClient node) {
-        JsonNode done = off ? node.delete("standby") : node.post(force ? "standby?force=true" : "standby");
-        show(done, () -> out().println(done.path("message").asText()));
-        return done.path("success").asBoolean() ? ExitCode.DONE : ExitCode.FAILED;
+        return showMessage(off ? node.delete("standby") : node.post(force ? "standby?force=true" : "standby"));
     }
 }

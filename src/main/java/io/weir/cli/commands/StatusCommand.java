@@ -1,16 +1,15 @@
 package io.weir.cli.commands;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.weir.cli.CliJson;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.StatusView;
+import io.weir.cli.client.NodeClient;
 import io.weir.cli.client.NodeOrPins;
 import io.weir.cli.render.NodeStatus;
 import io.weir.cli.render.PinnedStatusPage;
-import java.io.PrintWriter;
 import java.nio.file.Path;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -38,33 +37,23 @@ final class StatusCommand extends PrintingCommand {
     record PinnedView(
             String source,
             String pinPath,
-            @Nullable String elsewhere,
-            @JsonUnwrapped StatusView status) {
-
-        static PinnedView of(Path pinPath, StatusView status) {
-            return new PinnedView(
-                    "data-path", pinPath.toString(), status.elsewhere().orElse(null), status);
-        }
-    }
+            Optional<String> elsewhere,
+            @JsonUnwrapped StatusView status) {}
 
     @Override
     public Integer call() {
-        PrintWriter out = out();
-        boolean json = isJson();
-        Runnable page = source.read(
-                services,
-                node -> {
-                    NodeStatus status = NodeStatus.of(node);
-                    return json ? () -> out.println(CliJson.write(status.json())) : () -> status.print(out);
-                },
-                path -> {
-                    StatusView status = services.status(path);
-                    return json
-                            ? () -> out.println(CliJson.write(PinnedView.of(path, status)))
-                            : () -> PinnedStatusPage.print(status, out);
-                },
-                this::note);
-        page.run();
+        source.read(services, this::fromNode, this::fromPins, this::note).run();
         return ExitCode.DONE;
+    }
+
+    private Runnable fromNode(NodeClient node) {
+        NodeStatus status = NodeStatus.of(node);
+        return () -> show(status.json(), () -> status.print(out(), isVerbose()));
+    }
+
+    private Runnable fromPins(Path pinPath) {
+        StatusView status = services.status(pinPath);
+        PinnedView json = new PinnedView("data-path", pinPath.toString(), status.elsewhere(), status);
+        return () -> show(json, () -> PinnedStatusPage.print(status, out(), isVerbose()));
     }
 }

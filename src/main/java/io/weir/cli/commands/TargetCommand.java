@@ -2,9 +2,11 @@
 package io.weir.cli.commands;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.admin.views.Views;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
+import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
 import io.weir.model.Target;
 import io.weir.model.TargetName;
@@ -85,8 +87,10 @@ final class TargetCommand extends RevisingCommand {
     /** {@code weir drain} takes a host for all its ports, so a caller who leaves the port out must not conclude that the host is removed. */
     private void requirePort(NodeClient node) {
         String host = TargetName.of(target).map(TargetName::text).orElse(target);
-        for (JsonNode present : node.get(NodeClient.path("proxies", proxy)).path("targets")) {
-            String id = present.path("target-id").asText();
+        for (Views.TargetView present : ViewReader.read(
+                        node.get(NodeClient.path("proxies", proxy)), Views.ProxyView.class)
+                .targets()) {
+            String id = present.targetId();
             if (id.replaceAll("^\\[|]?:[^:]*$", "").equalsIgnoreCase(host)) {
                 throw new CommandFailure(
                         ExitCode.FAILED,

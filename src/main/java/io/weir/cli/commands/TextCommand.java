@@ -2,7 +2,10 @@
 package io.weir.cli.commands;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.admin.routes.RevisionRoutes.RevisionResultView;
+import io.weir.admin.routes.RevisionRoutes.RevisionTextView;
 import io.weir.cli.CommandServices;
+import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -44,24 +47,19 @@ abstract class TextCommand extends RevisingCommand {
         this.services = services;
     }
 
-    static String marked(JsonNode revision) {
-        return marked(revision, "");
-    }
-
     /**
      * The revision's text with its lists of clients, which a backup needs and an editor does not. Control characters between tokens become
      * spaces, because their escapes in the output would not be valid EDN there.
      */
-    static String markedWithLists(JsonNode revision) {
+    static String markedWithLists(RevisionTextView revision) {
         return CONTROL_AS_BLANK
-                .matcher(marked(revision, revision.path("lists").asText()))
+                .matcher(marked(revision, revision.lists()))
                 .replaceAll(match -> match.start(1) < 0 ? "$0" : " ");
     }
 
-    private static String marked(JsonNode revision, String lists) {
-        String text = revision.path("text").asText();
-        return text + (text.endsWith("\n") ? "" : "\n") + lists + MARK
-                + revision.path("id").asText() + "\n";
+    static String marked(RevisionTextView revision, String lists) {
+        String text = revision.text();
+        return text + (text.endsWith("\n") ? "" : "\n") + lists + MARK + revision.id() + "\n";
     }
 
     /** Whether the text replaces all revisions that came after the one it was made from. */
@@ -83,7 +81,8 @@ abstract class TextCommand extends RevisingCommand {
         body.put("text", mark.replaceAll(""));
         Optional.ofNullable(confirm).ifPresent(seconds -> body.put("confirm-sec", seconds));
         JsonNode trial = node.post("revisions?dry-run=true", body);
-        boolean isNew = trial.path("changed").asBoolean();
+        RevisionResultView result = ViewReader.read(trial, RevisionResultView.class);
+        boolean isNew = result.changed();
         if (dryRun || !isNew || !(isJson() && yes)) {
             report(trial);
         }
@@ -99,11 +98,10 @@ abstract class TextCommand extends RevisingCommand {
             out().println("nothing has changed");
             return false;
         }
-        Optional.of(trial.path("parent").asText())
-                .filter(parent -> !parent.isEmpty())
-                .ifPresent(parent -> body.put("parent", parent));
-        JsonNode done = node.post("revisions", body);
-        show(done, () -> out().println(done.path("message").asText()));
+        if (!result.parent().isEmpty()) {
+            body.put("parent", result.parent());
+        }
+        showMessage(node.post("revisions", body));
         return true;
     }
 }

@@ -7,6 +7,7 @@ import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.BackupNote;
 import io.weir.cli.render.Terminal;
+import io.weir.cli.render.TextFormat;
 import io.weir.cli.render.TopFrame;
 import io.weir.cli.render.TopRow;
 import java.time.Duration;
@@ -63,7 +64,7 @@ final class TopCommand extends NodeCommand {
             throw misuse("-n is 1 or more, not " + pages);
         }
         order = Arrays.stream(TopRow.Order.values())
-                .filter(one -> ConnectionOptions.word(one).equals(sort))
+                .filter(one -> TextFormat.word(one).equals(sort))
                 .findFirst()
                 .orElseThrow(() -> misuse("--sort is new, active, bytes, packets or target, not '" + sort + "'"));
     }
@@ -104,7 +105,7 @@ final class TopCommand extends NodeCommand {
             TopFrame frame = TopFrame.between(before, now);
             before = now;
             if (isJson()) {
-                out().println(CliJson.line(frame.json(order, reversed)));
+                out().println(CliJson.line(frame.sorted(order, reversed)));
             } else {
                 frame.lines(head(node), order, reversed, Integer.MAX_VALUE, Integer.MAX_VALUE)
                         .forEach(out()::println);
@@ -172,7 +173,7 @@ final class TopCommand extends NodeCommand {
                 .findFirst()
                 .ifPresent(chosen -> {
                     order = chosen;
-                    sort = ConnectionOptions.word(chosen);
+                    sort = TextFormat.word(chosen);
                     reversed = false;
                 });
     }

@@ -2,11 +2,14 @@
 package io.weir.cli.commands;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.admin.routes.DiagnosisRoutes.FrameView;
+import io.weir.admin.routes.DiagnosisRoutes.PacketView;
 import io.weir.cli.CliJson;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ControlCharacters;
 import io.weir.cli.ExitCode;
+import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.BackupNote;
 import io.weir.cli.render.PcapFile;
@@ -17,7 +20,6 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.Base64;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -136,48 +138,44 @@ final class TraceCommand extends NodeCommand {
             omitted = now;
             return true;
         }
-        Instant time = Instant.parse(event.path("time").asText());
-        String verdict = event.path("verdict").asText()
-                + (event.hasNonNull("reason") ? " (" + event.path("reason").asText() + ")" : "");
+        PacketView packet = ViewReader.read(event, PacketView.class);
+        String verdict = packet.verdict()
+                + packet.reason().map(reason -> " (" + reason + ")").orElse("");
         if (file.isPresent()) {
-            write(file.get(), time, event, verdict);
+            write(file.get(), packet, packet.in(), true, verdict);
+            if (packet.out().isPresent()) {
+                write(file.get(), packet, packet.out().get(), false, verdict);
+            }
         }
         if (!isPiped()) {
-            out().println(isJson() ? CliJson.line(event) : ControlCharacters.replaceAll(line(time, event, verdict)));
+            out().println(isJson() ? CliJson.line(event) : ControlCharacters.replaceAll(line(packet, verdict)));
         }
         return ++seen < most && !out().checkError();
     }
 
-    private static String line(Instant time, JsonNode event, String verdict) {
-        String in = event.path("in").path("text").asText();
-        String out = event.path("out").path("text").asText("");
-        // In direct return only the MAC address changes. An ICMP error may keep its addresses in either direction.
-        String where = out.equals(in)
-                        && event.path("verdict").asText().equals("forwarded")
-                        && !event.path("in").path("icmp").asBoolean()
-                ? "to " + event.path("target").asText()
-                : out;
+    private static String line(PacketView packet, String verdict) {
+        String in = packet.in().text();
+        String out = packet.out().map(FrameView::text).orElse("");
+        // In direct return only the MAC address changes, so name the target. An ICMP error may keep its addresses in
+        // either direction.
+        if (out.equals(in)
+                && packet.verdict().equals("forwarded")
+                && !packet.in().icmp()) {
+            out = "to " + packet.target().orElse("-");
+        }
+        String time = CLOCK.format(Instant.parse(packet.time()).atZone(ZoneId.systemDefault()));
         return String.join(
                         " ",
-                        CLOCK.format(time.atZone(ZoneId.systemDefault())),
-                        event.path("interface-name").asText(),
-                        event.path("hook").asText(),
-                        event.path("proxy").asText("-"),
-                        in)
-                + (where.isEmpty() || where.equals(in) ? "" : " => " + where) + " " + verdict;
+                        time,
+                        packet.interfaceName(),
+                        packet.hook(),
+                        packet.proxy().orElse("-"),
+                        in) + (out.isEmpty() || out.equals(in) ? "" : " => " + out) + " " + verdict;
     }
 
-    private static void write(PcapFile file, Instant time, JsonNode event, String verdict) throws IOException {
-        for (String side : List.of("in", "out")) {
-            JsonNode frame = event.path(side);
-            if (frame.isObject()) {
-                file.write(
-                        time,
-                        Base64.getDecoder().decode(frame.path("head").asText()),
-                        frame.path("length").asInt(),
-                        side.equals("in"),
-                        side + ": " + verdict);
-            }
-        }
+    private static void write(PcapFile file, PacketView packet, FrameView frame, boolean inbound, String verdict)
+            throws IOException {
+        byte[] head = Base64.getDecoder().decode(frame.head());
+        file.write(Instant.parse(packet.time()), head, frame.length(), inbound, (inbound ? "in: " : "out: ") + verdict);
     }
 }

@@ -2,7 +2,6 @@ package io.weir.cli.commands;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.cli.CommandServices;
-import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import java.util.Map;
 import java.util.Optional;
@@ -42,7 +41,6 @@ final class UndrainCommand extends NodeCommand {
         JsonNode done = ifNeeded
                 ? node.callUnless("not-now", "DELETE", path).orElseGet(() -> unchanged(target + " is not drained"))
                 : node.delete(path);
-        show(done, () -> out().println(done.path("message").asText()));
-        return ExitCode.DONE;
+        return showMessage(done);
     }
 }

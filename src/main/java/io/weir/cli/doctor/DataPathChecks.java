@@ -130,7 +130,7 @@ public final class DataPathChecks {
         return good(
                 "the data path is attached to " + card + " as " + mode.name().toLowerCase(Locale.ROOT)
                         + (mode != XdpMode.NATIVE && link.bus().isPresent()
-                                ? "; 'weir status' says why not as native, which is faster"
+                                ? "; 'weir status -v' says why not as native, which is faster"
                                 : ""));
     }
 

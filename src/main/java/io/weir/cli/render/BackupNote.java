@@ -1,31 +1,32 @@
-// SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.render;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.admin.routes.StatusRoutes;
+import io.weir.admin.routes.StatusRoutes.VipView;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
+import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
+import java.util.List;
 import java.util.Optional;
 
-/** Says why a backup has nothing to show. */
+/** Explains why a VRRP backup has no traffic to show. */
 public final class BackupNote {
 
     private BackupNote() {}
 
-    /** Empty unless keepalived has given this node none of its VIPs. */
+    /** Empty unless the node has VRRP instances and is master of none. */
     public static Optional<String> of(NodeClient node) {
-        JsonNode vips;
         try {
-            vips = node.get("status").path("vips");
+            List<VipView> vips = ViewReader.read(node.get("status"), StatusRoutes.StatusView.class)
+                    .vips();
+            return vips.isEmpty() || vips.stream().anyMatch(vip -> vip.role().equals("master"))
+                    ? Optional.empty()
+                    : Optional.of("this node is the backup: the traffic is on the other node, so ask there");
         } catch (CommandFailure failed) {
             if (failed.exitCode() == ExitCode.UNREACHABLE) {
-                throw failed; // the command's own request would wait as long again
+                throw failed; // otherwise the command's own request would wait for a second timeout
             }
-            // The command's own request says what is wrong with the node.
-            return Optional.empty();
+            return Optional.empty(); // the command's own request reports the error
         }
-        return vips.isEmpty() || vips.findValuesAsText("role").contains("master")
-                ? Optional.empty()
-                : Optional.of("this node is the backup: the traffic is on the other node, so ask there");
     }
 }

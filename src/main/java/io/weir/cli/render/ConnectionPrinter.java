@@ -1,16 +1,20 @@
 package io.weir.cli.render;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.admin.routes.ConnectionRoutes.ConnectionView;
 import io.weir.cli.CliJson;
 import io.weir.cli.ControlCharacters;
+import io.weir.cli.ViewReader;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
- * Prints connections a page at a time, as a table or as one JSON array, so that a list of any length needs the memory of
- * a page. A column is as wide as its longest cell so far. The heading is repeated when a page needs another column.
+ * Prints connections a page at a time, as a table or as one JSON array, so that memory use does not grow with the list. A column is as wide as its longest cell so far. The heading is repeated when a page adds a column.
  */
 public final class ConnectionPrinter {
 
@@ -18,40 +22,50 @@ public final class ConnectionPrinter {
 
     private final PrintWriter out;
     private final boolean json;
+    private final Column vip = new Column("VIP", false, ConnectionView::vip);
+    private final Column proxy = new Column("PROXY", false, row -> row.proxy().orElse("-"))
+            .onlyIf(row -> row.proxy().isPresent());
     private final List<Column> columns = List.of(
-            text("PROTO", "protocol"),
-            text("CLIENT", "client"),
-            text("VIP", "vip"),
-            text("PROXY", "proxy"),
-            text("SOURCE", "source"),
-            text("TARGET", "target"),
-            text("STATE", "state"),
-            new Column("AGE s", true, row -> row.path("age-sec").asText()),
-            new Column("IDLE s", true, row -> row.path("idle-sec").asText()),
-            new Column("TO", true, row -> bytes(row.path("bytes-forward"))),
-            new Column("FROM", true, row -> bytes(row.path("bytes-reverse"))),
+            new Column("PROTO", false, row -> TextFormat.word(row.protocol())),
+            new Column("CLIENT", false, ConnectionView::client),
+            vip,
+            proxy,
+            new Column("SOURCE", false, row -> row.source().orElse("-"))
+                    .onlyIf(row -> row.source().isPresent()),
+            new Column("TARGET", false, row -> row.target().orElse("-")),
+            new Column("STATE", false, row -> TextFormat.word(row.state())),
+            new Column("AGE s", true, row -> String.valueOf(row.ageSec())),
+            new Column("IDLE s", true, row -> String.valueOf(row.idleSec())),
+            bytes("TO", ConnectionView::bytesForward),
+            bytes("FROM", ConnectionView::bytesReverse),
             new Column(
-                    "SNI ROUTE",
-                    false,
-                    row -> isRead(row) ? row.path("sni-route").asText("-") : ""));
+                            "SNI ROUTE",
+                            false,
+                            row -> row.helloRead() ? row.sniRoute().orElse("-") : "")
+                    .onlyIf(ConnectionView::helloRead));
     private List<Column> shown = List.of();
-    private boolean named;
-    private boolean counted;
-    private boolean read;
-    private boolean translated;
     private long printed;
 
     private static final class Column {
         final String heading;
         final boolean numeric;
-        final Function<JsonNode, String> cell;
+        final Function<ConnectionView, String> cell;
+        Predicate<ConnectionView> neededBy = _ -> true;
+        boolean visible = true;
         int width;
 
-        Column(String heading, boolean numeric, Function<JsonNode, String> cell) {
+        Column(String heading, boolean numeric, Function<ConnectionView, String> cell) {
             this.heading = heading;
             this.numeric = numeric;
             this.cell = cell;
             this.width = heading.length();
+        }
+
+        /** Hides the column until a row matches. */
+        Column onlyIf(Predicate<ConnectionView> needed) {
+            neededBy = needed;
+            visible = false;
+            return this;
         }
     }
 
@@ -60,50 +74,57 @@ public final class ConnectionPrinter {
         this.json = json;
     }
 
-    private static Column text(String heading, String field) {
-        return new Column(heading, false, row -> row.path(field).asText("-"));
-    }
-
-    private static String bytes(JsonNode count) {
-        return count.isNumber() ? CountFormat.text(count.asDouble()) : "";
-    }
-
-    private static boolean isRead(JsonNode row) {
-        return row.path("hello-read").asBoolean();
+    private static Column bytes(String heading, Function<ConnectionView, Optional<Long>> counter) {
+        return new Column(
+                        heading,
+                        true,
+                        row -> counter.apply(row).map(TextFormat::count).orElse(""))
+                .onlyIf(row -> counter.apply(row).isPresent());
     }
 
     public long printed() {
         return printed;
     }
 
-    /** @return whether anybody still reads the output */
-    public boolean print(List<JsonNode> rows) {
-        StringBuilder text = new StringBuilder();
+    /** Prints a JSON array of connections from a node. Returns false if the output is closed. */
+    public boolean print(JsonNode rows) {
+        return json ? printJson(rows) : print(ViewReader.list(rows, ConnectionView.class));
+    }
+
+    /** Prints a page. Returns false if the output is closed. */
+    public boolean print(List<ConnectionView> rows) {
         if (json) {
-            rows.forEach(row -> text.append(printed++ == 0 ? "[ " : ", ").append(CliJson.write(row)));
-        } else {
-            table(rows, text);
-            printed += rows.size();
+            return printJson(rows);
         }
+        out.print(table(rows));
+        printed += rows.size();
+        return !out.checkError();
+    }
+
+    private boolean printJson(Iterable<?> rows) {
+        StringBuilder text = new StringBuilder();
+        rows.forEach(row -> text.append(printed++ == 0 ? "[ " : ", ").append(CliJson.write(row)));
         out.print(text);
         return !out.checkError();
     }
 
-    /** Ends the list. */
+    /** Closes the JSON array. */
     public void finish() {
         if (json) {
             out.println(printed == 0 ? "[ ]" : " ]");
         }
     }
 
-    private void table(List<JsonNode> rows, StringBuilder text) {
-        List<Column> wanted = columnsFor(rows);
+    private String table(List<ConnectionView> rows) {
+        columns.forEach(column -> column.visible |= rows.stream().anyMatch(column.neededBy));
+        vip.visible = !proxy.visible; // the pinned flow table has no proxy names
+        List<Column> wanted = columns.stream().filter(column -> column.visible).toList();
         List<List<String>> lines = new ArrayList<>();
         if (!wanted.equals(shown)) {
             shown = wanted;
             lines.add(shown.stream().map(column -> column.heading).toList());
         }
-        for (JsonNode row : rows) {
+        for (ConnectionView row : rows) {
             List<String> cells = new ArrayList<>(shown.size());
             for (Column column : shown) {
                 String cell = column.cell.apply(row);
@@ -112,25 +133,7 @@ public final class ConnectionPrinter {
             }
             lines.add(cells);
         }
-        lines.forEach(cells -> text.append(line(cells)).append('\n'));
-    }
-
-    /** The proxy if a node returned the rows, else the VIP; bytes if they are counted; SNI routes and sources if any row has one. */
-    private List<Column> columnsFor(List<JsonNode> rows) {
-        named |= rows.stream().anyMatch(row -> row.path("proxy").isTextual());
-        counted |= rows.stream().anyMatch(row -> row.path("bytes-forward").isNumber());
-        read |= rows.stream().anyMatch(ConnectionPrinter::isRead);
-        translated |= rows.stream().anyMatch(row -> row.path("source").isTextual());
-        return columns.stream()
-                .filter(column -> switch (column.heading) {
-                    case "VIP" -> !named;
-                    case "PROXY" -> named;
-                    case "TO", "FROM" -> counted;
-                    case "SNI ROUTE" -> read;
-                    case "SOURCE" -> translated;
-                    default -> true;
-                })
-                .toList();
+        return lines.stream().map(cells -> line(cells) + "\n").collect(Collectors.joining());
     }
 
     private String line(List<String> cells) {

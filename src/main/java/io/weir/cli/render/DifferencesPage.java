@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.render;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.admin.routes.ConfigRoutes.ChangeView;
+import io.weir.admin.routes.RevisionRoutes.DifferencesView;
 import io.weir.cli.ControlCharacters;
 import io.weir.model.Plural;
 import java.io.PrintWriter;
@@ -10,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Where a node's configuration differs from those of its peers and from its file. */
-public record DifferencesPage(JsonNode answer) {
+public record DifferencesPage(DifferencesView view) {
 
     /** One line for each peer or file that differs. */
     public List<String> summary() {
@@ -25,11 +26,11 @@ public record DifferencesPage(JsonNode answer) {
             ChangesPage.changes(changes)
                     .forEach(change -> out.println("  " + ControlCharacters.replaceInLines(change.detailedLine())));
         });
-        answer.path("unknown")
-                .forEach(peer -> out.println(
-                        peer.asText() + " does not tell what it serves: it is busy, or of an earlier version"));
+        view.unknown()
+                .forEach(peer ->
+                        out.println(peer + " does not tell what it serves: it is busy, or of an earlier version"));
         if (differences().isEmpty()) {
-            int peers = answer.path("peers").size();
+            int peers = view.peers().size();
             out.println(
                     peers == 0
                             ? "no peer was compared, because none answers; this node serves what its file or revision says"
@@ -37,11 +38,10 @@ public record DifferencesPage(JsonNode answer) {
         }
     }
 
-    private Map<String, JsonNode> differences() {
-        Map<String, JsonNode> all = new LinkedHashMap<>();
-        answer.path("peers").forEachEntry(all::put);
-        all.put("its own file", answer.path("unsaved"));
-        all.values().removeIf(JsonNode::isEmpty);
+    private Map<String, List<ChangeView>> differences() {
+        Map<String, List<ChangeView>> all = new LinkedHashMap<>(view.peers());
+        all.put("its own file", view.unsaved());
+        all.values().removeIf(List::isEmpty);
         return all;
     }
 }

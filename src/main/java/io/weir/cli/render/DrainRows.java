@@ -1,7 +1,8 @@
 package io.weir.cli.render;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.admin.views.TargetViews.DrainView;
 import java.io.PrintWriter;
+import java.util.List;
 import java.util.stream.Collectors;
 
 /** Prints the drains that the admin API lists. */
@@ -9,17 +10,19 @@ public final class DrainRows {
 
     private DrainRows() {}
 
-    public static void print(JsonNode drains, PrintWriter out) {
-        Table table = new Table("DRAIN OF", "PROXY", "STATUS", "LEFT", "AT START", "TIME", "OF");
-        drains.forEach(drain -> table.row(
-                drain.path("target-id").asText(),
-                drain.path("proxy-name").asText(),
-                drain.path("status").asText(),
-                drain.path("current-connections").asLong(),
-                drain.path("initial-connections").asLong(),
-                NodeStatus.since(drain.path("elapsed-ms")),
-                NodeStatus.since(drain.path("timeout-ms"))));
-        table.print(out);
+    public static void print(List<DrainView> drains, PrintWriter out) {
+        new Table("DRAIN OF", "PROXY", "STATUS", "LEFT", "AT START", "TIME", "OF")
+                .rows(
+                        drains,
+                        drain -> List.of(
+                                drain.targetId(),
+                                drain.proxyName(),
+                                TextFormat.word(drain.status()),
+                                drain.currentConnections(),
+                                drain.initialConnections(),
+                                TextFormat.duration(drain.elapsedMs()),
+                                TextFormat.duration(drain.timeoutMs())))
+                .print(out);
         String peers = uncounted(drains);
         if (!peers.isEmpty()) {
             out.println("without connections at " + peers + ", which are not counted yet");
@@ -27,11 +30,9 @@ public final class DrainRows {
     }
 
     /** The largest number of remaining connections, and the peers that have not counted theirs yet. */
-    public static String remaining(JsonNode drains) {
-        long remaining = drains.valueStream()
-                .mapToLong(drain -> drain.path("current-connections").asLong())
-                .max()
-                .orElse(0);
+    public static String remaining(List<DrainView> drains) {
+        long remaining =
+                drains.stream().mapToLong(DrainView::currentConnections).max().orElse(0);
         String peers = uncounted(drains);
         if (!peers.isEmpty()) {
             return remaining + " left, and those at " + peers + ", which are being counted";
@@ -40,12 +41,12 @@ public final class DrainRows {
     }
 
     /** The names of the peers that have not counted their connections yet; empty if all have. */
-    private static String uncounted(JsonNode drains) {
-        return drains.valueStream()
-                .flatMap(drain -> drain.path(
-                                drain.has("uncounted-peer-names") ? "uncounted-peer-names" : "uncounted-peers")
-                        .valueStream())
-                .map(JsonNode::asText)
+    private static String uncounted(List<DrainView> drains) {
+        return drains.stream()
+                .flatMap(drain -> (drain.uncountedPeerNames().isEmpty()
+                                ? drain.uncountedPeers()
+                                : drain.uncountedPeerNames())
+                        .stream())
                 .distinct()
                 .sorted()
                 .collect(Collectors.joining(", "));

@@ -1,26 +1,32 @@
 package io.weir.cli.render;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.weir.admin.routes.StatusRoutes.OutageView;
+import io.weir.admin.routes.StatusRoutes.StatusView;
+import io.weir.admin.routes.TrafficRoutes.FailureView;
+import io.weir.admin.views.ClusterViews.ClusterView;
+import io.weir.admin.views.TargetViews.CircuitView;
+import io.weir.admin.views.TargetViews.DrainView;
+import io.weir.admin.views.TargetViews.TargetHealthView;
+import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
+import io.weir.engine.CircuitStatus;
+import io.weir.engine.DrainStatus;
 import java.io.PrintWriter;
-import java.time.Duration;
 import java.util.List;
 
 /**
- * The status of a node, from its admin API.
+ * The output of {@code weir status} for a running node. It keeps the admin API's responses as JSON, so that {@code --json} prints unknown fields too.
  *
- * @param general answer of {@code GET status}
- * @param targets one row for each target of each proxy and route, with health, weight and traffic
- * @param circuits of all targets
- * @param drains of all targets
- * @param failures counts of failed connections; nodes of earlier versions have none
+ * @param status the response of {@code GET status}
+ * @param targets the JSON of a {@link TargetRow} for each target
+ * @param failures the counts of failed connections; nodes of earlier versions send none
  */
 public record NodeStatus(
         String url,
-        JsonNode general,
+        JsonNode status,
         JsonNode targets,
         JsonNode circuits,
         JsonNode drains,
@@ -28,24 +34,24 @@ public record NodeStatus(
         JsonNode cluster) {
 
     public static NodeStatus of(NodeClient node) {
-        NodeClient.Pending general = node.ask("status");
+        NodeClient.Pending status = node.ask("status");
         NodeClient.Pending health = node.ask("health");
         NodeClient.Pending traffic = node.ask("traffic");
         NodeClient.Pending circuits = node.ask("circuits");
         NodeClient.Pending cluster = node.ask("cluster/status");
         return new NodeStatus(
                 node.address().url().toString(),
-                general.answer(),
-                TargetRows.of(health.answer(), traffic.answer()),
+                status.answer(),
+                TargetRow.json(health.answer(), traffic.answer()),
                 circuits.answer(),
                 node.get("drains"),
                 traffic.answer().path("failures"),
                 cluster.answer());
     }
 
-    /** The status as JSON, with the names of {@link io.weir.cli.StatusView} and the additional data of a node. */
+    /** The status as JSON: the fields of {@link io.weir.cli.StatusView}, and those that only a node has. */
     public ObjectNode json() {
-        ObjectNode node = ((ObjectNode) general).deepCopy();
+        ObjectNode node = ((ObjectNode) status).deepCopy();
         ObjectNode json = JsonNodeFactory.instance.objectNode();
         json.put("source", "node").put("url", url);
         json.set("interfaces", node.remove("interfaces"));
@@ -61,186 +67,118 @@ public record NodeStatus(
         return json;
     }
 
-    public void print(PrintWriter out) {
-        out.println("weir " + general.path("version").asText() + " at " + url + ", up "
-                + DurationFormat.text(
-                        Duration.ofMillis(general.path("uptime-ms").asLong())));
-        out.println("the configuration is "
-                + (general.path("synchronised").asBoolean() ? "applied" : "not fully applied yet"));
-        if (general.path("last-error").isTextual()) {
-            out.println("last error: " + general.path("last-error").asText());
+    /** Prints problems first, then pools, then details. Attached interfaces are listed only if verbose. */
+    public void print(PrintWriter out, boolean verbose) {
+        StatusView node = ViewReader.read(status, StatusView.class);
+        out.println("weir " + node.version() + " at " + url + ", up " + TextFormat.duration(node.uptimeMs()));
+        out.println("the configuration is " + (node.synchronised() ? "applied" : "not fully applied yet"));
+        printProblems(node, out);
+        printPools(out);
+        printAddresses(node, out);
+        new Table("TLS HELLOS OF", "OUTCOME", "CONNECTIONS")
+                .rows(node.hellos(), row -> List.of(row.proxyName(), row.outcome(), row.connections()))
+                .printSection(out);
+        new Table("OTHER PACKETS", "VERDICT", "PACKETS")
+                .rows(node.verdicts(), row -> List.of(row.reason(), row.verdict(), row.packets()))
+                .printSection(out);
+        if (verbose) {
+            new Table("INTERFACE", "ATTACHED", "WHY")
+                    .rows(
+                            node.interfaces(),
+                            row -> List.of(
+                                    row.name(), row.mode().map(TextFormat::word).orElse("no"), row.why()))
+                    .printSection(out);
         }
-        printOutages(out);
-        // A peer that was stopped is no outage, but an operator must know of it.
-        if (cluster.path("cluster-size").asInt() == 1
-                && cluster.path("status").asText().equals("running")) {
+    }
+
+    private void printProblems(StatusView node, PrintWriter out) {
+        node.lastError().ifPresent(error -> out.println("last error: " + error));
+        for (OutageView outage : node.outages()) {
+            out.println("problem for " + TextFormat.duration(outage.sinceMs()) + " (" + outage.kind() + "): "
+                    + outage.message());
+        }
+        List<String> printed = node.outages().stream().map(OutageView::message).toList();
+        node.obstacles().stream()
+                .filter(obstacle -> !printed.contains(obstacle))
+                .forEach(obstacle -> out.println("warning: " + obstacle));
+        node.interfaces().stream()
+                .filter(row -> !node.attachedInterfaces().contains(row.name()))
+                .forEach(row -> out.println("warning: " + row.name() + " is not attached: " + row.why()));
+        // A peer that shuts down cleanly raises no alert, but the operator must know that this node is alone.
+        ClusterView peers = ViewReader.read(cluster, ClusterView.class);
+        if (peers.clusterSize() == 1 && peers.status().equals("running")) {
             out.println(
                     "warning: no peer is alive, so a failure of this host would end its connections; see 'weir cluster'");
         }
+    }
+
+    private void printPools(PrintWriter out) {
         out.println();
-        printInterfaces(out);
-        printVips(out);
-        printBgp(out);
-        printSources(out);
-        printTargets(out);
-        FailureRows.printCounts(failures, out);
-        printCircuits(out);
-        printDrains(out);
-        printHellos(out);
-        printVerdicts(out);
-    }
-
-    private void printOutages(PrintWriter out) {
-        JsonNode outages = general.path("outages");
-        outages.forEach(outage -> out.println("outage for " + since(outage.path("since-ms")) + " ("
-                + outage.path("kind").asText() + "): " + outage.path("message").asText()));
-        List<String> said = outages.findValuesAsText("message");
-        general.path("obstacles")
-                .valueStream()
-                .map(JsonNode::asText)
-                .filter(obstacle -> !said.contains(obstacle))
-                .forEach(obstacle -> out.println("warning: " + obstacle));
-    }
-
-    private void printInterfaces(PrintWriter out) {
-        Table table = new Table("INTERFACE", "ATTACHED", "WHY");
-        general.path("interfaces")
-                .forEach(at -> table.row(
-                        at.path("name").asText(),
-                        at.path("mode").isTextual() ? at.path("mode").asText() : "no",
-                        at.path("why").asText()));
-        table.printWrapped(out);
-    }
-
-    private void printVips(PrintWriter out) {
-        JsonNode vips = general.path("vips");
-        if (!vips.isEmpty()) {
-            out.println();
-            Table table = new Table("VRRP INSTANCE", "ROLE", "SINCE");
-            vips.forEach(vip ->
-                    table.row(vip.path("instance").asText(), vip.path("role").asText(), since(vip.path("since-ms"))));
-            table.print(out);
-        }
-    }
-
-    private void printBgp(PrintWriter out) {
-        if (!general.path("announcements").isEmpty()) {
-            out.println();
-            Table table = new Table("VIP", "ANNOUNCED", "WHY");
-            general.path("announcements")
-                    .forEach(vip -> table.row(
-                            vip.path("vip").asText(),
-                            vip.path("announced").asBoolean() ? "yes" : "no",
-                            vip.path("why").asText()));
-            table.printWrapped(out);
-        }
-        if (!general.path("bgp-sessions").isEmpty()) {
-            out.println();
-            Table table = new Table("BGP SESSION", "NEIGHBOUR", "STATE", "VIPS");
-            general.path("bgp-sessions")
-                    .forEach(session -> table.row(
-                            session.path("name").asText(),
-                            session.path("neighbor").asText(),
-                            session.path("state").asText(),
-                            session.path("exported").size()));
-            table.print(out);
-        }
-    }
-
-    private void printSources(PrintWriter out) {
-        JsonNode sources = general.path("sources");
-        if (!sources.isEmpty()) {
-            out.println();
-            Table table = new Table("SOURCE ADDRESS", "PROXY", "TARGETS", "WHY");
-            sources.forEach(source -> table.row(
-                    source.path("address").asText("-"),
-                    source.path("proxy-name").asText(),
-                    source.path("targets").asInt(),
-                    source.path("why").asText()));
-            table.printWrapped(out);
-        }
-    }
-
-    private void printTargets(PrintWriter out) {
-        out.println();
-        TargetRows.print(
-                targets,
+        TargetRow.print(
+                ViewReader.list(targets, TargetRow.class),
                 out,
-                List.of("WEIGHT", "NOW", "ACTIVE", "HEALTH", "WHY"),
-                target -> List.of(
-                        target.path("original-weight").asInt(),
-                        target.path("effective-weight").asInt(),
-                        target.path("volume").path("active").asText("-"),
-                        health(target),
-                        target.path("reason").asText()));
-    }
-
-    private static String health(JsonNode target) {
-        JsonNode forced = target.path("forced");
-        return forced.isBoolean()
-                ? forced.asBoolean() ? "forced up" : "forced down"
-                : target.path("status").asText();
-    }
-
-    private void printCircuits(PrintWriter out) {
-        Table table = new Table("CIRCUIT OF", "PROXY", "STATE", "SINCE", "WHY");
-        boolean any = false;
-        for (JsonNode circuit : circuits) {
-            if (!circuit.path("state").asText().equals("closed")) {
-                any = true;
-                table.row(
-                        circuit.path("target-id").asText(),
-                        circuit.path("proxy-name").asText(),
-                        circuit.path("state").asText(),
-                        since(circuit.path("since-ms")),
-                        circuit.path("why").asText());
-            }
+                List.of("WEIGHT", "EFFECTIVE", "ACTIVE", "HEALTH", "WHY"),
+                NodeStatus::cells);
+        new Table("FAILED CONNECTIONS OF", "TARGET", "WHY", "CONNECTIONS")
+                .rows(
+                        ViewReader.list(failures, FailureView.class),
+                        row -> List.of(row.proxyName(), row.targetId().orElse("-"), row.failure(), row.connections()))
+                .printSection(out);
+        if (!failures.isEmpty()) {
+            out.println("'weir connections --failed' lists the latest, and explains each reason");
         }
-        if (any) {
+        List<CircuitView> open = ViewReader.list(circuits, CircuitView.class).stream()
+                .filter(circuit -> circuit.state() != CircuitStatus.State.CLOSED)
+                .toList();
+        new Table("CIRCUIT OF", "PROXY", "STATE", "SINCE", "WHY")
+                .rows(
+                        open,
+                        row -> List.of(
+                                row.targetId(),
+                                row.proxyName(),
+                                TextFormat.word(row.state()),
+                                TextFormat.duration(row.sinceMs()),
+                                row.why()))
+                .printSection(out);
+        List<DrainView> drained = ViewReader.list(drains, DrainView.class).stream()
+                .filter(drain -> drain.status() != DrainStatus.State.CANCELLED)
+                .toList();
+        if (!drained.isEmpty()) {
             out.println();
-            table.printWrapped(out);
+            DrainRows.print(drained, out);
         }
     }
 
-    /** Prints the drains. Cancelled ones are left out, because their targets serve again. */
-    private void printDrains(PrintWriter out) {
-        ArrayNode shown = JsonNodeFactory.instance.arrayNode();
-        drains.valueStream()
-                .filter(drain -> !drain.path("status").asText().equals("cancelled"))
-                .forEach(shown::add);
-        if (!shown.isEmpty()) {
-            out.println();
-            DrainRows.print(shown, out);
-        }
+    private static List<?> cells(TargetRow row) {
+        TargetHealthView target = row.health();
+        return List.of(
+                target.originalWeight(),
+                target.effectiveWeight(),
+                row.volume().map(volume -> String.valueOf(volume.active())).orElse("-"),
+                target.forced().map(up -> up ? "forced up" : "forced down").orElse(TextFormat.word(target.status())),
+                target.reason());
     }
 
-    private void printHellos(PrintWriter out) {
-        JsonNode hellos = general.path("hellos");
-        if (!hellos.isEmpty()) {
-            out.println();
-            Table table = new Table("TLS HELLOS OF", "OUTCOME", "CONNECTIONS");
-            hellos.forEach(hello -> table.row(
-                    hello.path("proxy-name").asText(),
-                    hello.path("outcome").asText(),
-                    hello.path("connections").asLong()));
-            table.print(out);
-        }
-    }
-
-    private void printVerdicts(PrintWriter out) {
-        JsonNode verdicts = general.path("verdicts");
-        if (!verdicts.isEmpty()) {
-            out.println();
-            Table table = new Table("NOT PLAINLY FORWARDED", "VERDICT", "PACKETS");
-            verdicts.forEach(verdict -> table.row(
-                    verdict.path("reason").asText(),
-                    verdict.path("verdict").asText(),
-                    verdict.path("packets").asLong()));
-            table.print(out);
-        }
-    }
-
-    public static String since(JsonNode millis) {
-        return millis.isNumber() ? DurationFormat.text(Duration.ofMillis(millis.asLong())) : "-";
+    private static void printAddresses(StatusView node, PrintWriter out) {
+        new Table("VRRP INSTANCE", "ROLE", "SINCE")
+                .rows(node.vips(), row -> List.of(row.instance(), row.role(), TextFormat.duration(row.sinceMs())))
+                .printSection(out);
+        new Table("VIP", "ANNOUNCED", "WHY")
+                .rows(node.announcements(), row -> List.of(row.vip(), row.announced() ? "yes" : "no", row.why()))
+                .printSection(out);
+        new Table("BGP SESSION", "NEIGHBOUR", "STATE", "VIPS")
+                .rows(
+                        node.bgpSessions(),
+                        row -> List.of(
+                                row.name(),
+                                row.neighbor(),
+                                row.state(),
+                                row.exported().size()))
+                .printSection(out);
+        new Table("SOURCE ADDRESS", "PROXY", "TARGETS", "WHY")
+                .rows(
+                        node.sources(),
+                        row -> List.of(row.address().orElse("-"), row.proxyName(), row.targets(), row.why()))
+                .printSection(out);
     }
 }

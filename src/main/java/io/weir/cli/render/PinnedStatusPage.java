@@ -2,6 +2,7 @@ package io.weir.cli.render;
 
 import io.weir.cli.StatusView;
 import java.io.PrintWriter;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -11,63 +12,45 @@ public final class PinnedStatusPage {
 
     private PinnedStatusPage() {}
 
-    public static void print(StatusView status, PrintWriter out) {
+    public static void print(StatusView status, PrintWriter out, boolean verbose) {
         status.obstacles().forEach(obstacle -> out.println("warning: " + obstacle));
-        printInterfaces(status, out);
-        out.println();
-        Table listeners = new Table("LISTENER", "PROTOCOL", "TARGETS");
-        status.listeners()
-                .forEach(
-                        listener -> listeners.row(listener.address(), listener.protocol(), shares(listener.targets())));
-        listeners.printWrapped(out);
-        printSniRoutes(status, out);
-        out.println();
-        Table targets = new Table("TARGET", "ACTIVE", "CONNECTIONS", "BYTES TO", "BYTES FROM");
-        status.targets()
-                .forEach(target -> targets.row(
-                        target.targetId(),
-                        target.volume().active(),
-                        target.opened(),
-                        target.volume().bytesToTarget(),
-                        target.volume().bytesToClient()));
-        targets.print(out);
-        printHellos(status, out);
-        if (!status.verdicts().isEmpty()) {
-            out.println();
-            Table verdicts = new Table("NOT PLAINLY FORWARDED", "VERDICT", "PACKETS");
-            status.verdicts().forEach(of -> verdicts.row(of.reason(), of.verdict(), of.packets()));
-            verdicts.print(out);
-        }
-    }
-
-    private static void printInterfaces(StatusView status, PrintWriter out) {
         if (status.interfaces().isEmpty()) {
             out.println("the data path "
                     + status.elsewhere().orElse("is attached to no interface: start it with 'weir run'"));
-            return;
         }
-        Table interfaces = new Table("INTERFACE", "ATTACHED");
-        status.interfaces().forEach(at -> interfaces.row(at.name(), at.mode()));
-        interfaces.print(out);
-    }
-
-    private static void printSniRoutes(StatusView status, PrintWriter out) {
-        if (!status.sniRoutes().isEmpty()) {
+        if (status.interfaces().isEmpty() || !status.obstacles().isEmpty()) {
             out.println();
-            Table table = new Table("LISTENER", "SERVER NAME", "TARGETS");
-            for (StatusView.SniRouteView route : status.sniRoutes()) {
-                table.row(String.join(",", route.listeners()), route.sniHostname(), shares(route.targets()));
-            }
-            table.printWrapped(out);
         }
-    }
-
-    private static void printHellos(StatusView status, PrintWriter out) {
-        if (!status.hellos().isEmpty()) {
-            out.println();
-            Table table = new Table("TLS HELLOS OF", "OUTCOME", "CONNECTIONS");
-            status.hellos().forEach(of -> table.row(String.join(",", of.listeners()), of.outcome(), of.connections()));
-            table.print(out);
+        new Table("LISTENER", "PROTOCOL", "TARGETS")
+                .rows(status.listeners(), row -> List.of(row.address(), row.protocol(), shares(row.targets())))
+                .printWrapped(out);
+        new Table("LISTENER", "SERVER NAME", "TARGETS")
+                .rows(
+                        status.sniRoutes(),
+                        row -> List.of(String.join(",", row.listeners()), row.sniHostname(), shares(row.targets())))
+                .printSection(out);
+        new Table("TARGET", "ACTIVE", "CONNECTIONS", "BYTES TO", "BYTES FROM")
+                .rows(
+                        status.targets(),
+                        row -> List.of(
+                                row.targetId(),
+                                row.volume().active(),
+                                row.opened(),
+                                row.volume().bytesToTarget(),
+                                row.volume().bytesToClient()))
+                .printSection(out);
+        new Table("TLS HELLOS OF", "OUTCOME", "CONNECTIONS")
+                .rows(
+                        status.hellos(),
+                        row -> List.of(String.join(",", row.listeners()), row.outcome(), row.connections()))
+                .printSection(out);
+        new Table("OTHER PACKETS", "VERDICT", "PACKETS")
+                .rows(status.verdicts(), row -> List.of(row.reason(), row.verdict(), row.packets()))
+                .printSection(out);
+        if (verbose) {
+            new Table("INTERFACE", "ATTACHED")
+                    .rows(status.interfaces(), row -> List.of(row.name(), row.mode()))
+                    .printSection(out);
         }
     }
 

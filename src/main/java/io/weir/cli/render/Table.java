@@ -4,7 +4,9 @@ import io.weir.cli.ControlCharacters;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
@@ -33,6 +35,20 @@ public final class Table {
             row.add(ControlCharacters.replaceAll(String.valueOf(cell)));
         }
         rows.add(row);
+    }
+
+    /** Adds one row for each item. */
+    public <T> Table rows(Collection<T> items, Function<T, List<?>> cells) {
+        items.forEach(item -> row(cells.apply(item).toArray()));
+        return this;
+    }
+
+    /** Prints an empty line and the wrapped table, or nothing if the table has no rows. */
+    public void printSection(PrintWriter out) {
+        if (rows.size() > 1) {
+            out.println();
+            printWrapped(out);
+        }
     }
 
     public void print(PrintWriter out) {

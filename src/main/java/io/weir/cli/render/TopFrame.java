@@ -1,10 +1,10 @@
 package io.weir.cli.render;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.MissingNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.weir.admin.routes.TrafficRoutes.FailureView;
+import io.weir.admin.routes.TrafficRoutes.TrafficView;
+import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -16,58 +16,52 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The traffic of targets between two samples.
+ * One page of {@code weir top}: the traffic between two samples. The components are the fields of {@code --json}.
  *
- * @param unserved failed connections a second that got no target, by proxy
+ * @param failedWithoutTargetPerSec by proxy, the rate of connections that failed before a target was chosen
  */
-public record TopFrame(List<TopRow> rows, Map<String, Double> unserved) {
+public record TopFrame(List<TopRow> targets, Map<String, Double> failedWithoutTargetPerSec) {
 
     /** The lines beside the rows: the headers of page and table, and the number of hidden rows. */
     private static final int OTHER_LINES = 5;
 
-    /** The counters at one time, as {@link TargetRows}. */
-    public record Sample(long nanos, JsonNode targets, JsonNode unserved) {
+    private static final TargetRow NEW_TARGET = ViewReader.read(MissingNode.getInstance(), TargetRow.class);
+
+    /** The counters at one time. */
+    public record Sample(long nanos, List<TargetRow> targets, Map<String, Long> failedWithoutTarget) {
 
         public static Sample at(NodeClient node) {
             JsonNode traffic = node.get("traffic");
-            ObjectNode unserved = JsonNodeFactory.instance.objectNode();
-            traffic.path("failures")
-                    .valueStream()
-                    .filter(row -> !row.hasNonNull("target-id"))
-                    .forEach(row -> {
-                        String proxy = row.path("proxy-name").asText();
-                        unserved.put(
-                                proxy,
-                                unserved.path(proxy).asLong()
-                                        + row.path("connections").asLong());
-                    });
-            return new Sample(System.nanoTime(), TargetRows.of(node.get("health"), traffic), unserved);
+            Map<String, Long> failed = ViewReader.read(traffic, TrafficView.class).failures().stream()
+                    .filter(row -> row.targetId().isEmpty())
+                    .collect(Collectors.toMap(FailureView::proxyName, FailureView::connections, Long::sum));
+            return new Sample(
+                    System.nanoTime(),
+                    ViewReader.list(TargetRow.json(node.get("health"), traffic), TargetRow.class),
+                    failed);
         }
     }
 
     /** The traffic between two samples. A target that is in several groups of a proxy has one row. */
     public static TopFrame between(Sample before, Sample now) {
-        Map<List<String>, JsonNode> old = new HashMap<>();
-        before.targets().forEach(row -> old.putIfAbsent(TargetRows.key(row), row));
+        Map<List<String>, TargetRow> old = new HashMap<>();
+        before.targets().forEach(row -> old.putIfAbsent(row.key(), row));
         double seconds = Math.max(1, now.nanos() - before.nanos()) / 1e9;
         Map<List<String>, TopRow> rows = new LinkedHashMap<>();
         now.targets()
                 .forEach(row -> rows.computeIfAbsent(
-                        TargetRows.key(row),
-                        key -> TopRow.between(old.getOrDefault(key, MissingNode.getInstance()), row, seconds)));
+                        row.key(), key -> TopRow.between(old.getOrDefault(key, NEW_TARGET), row, seconds)));
         Map<String, Double> unserved = new TreeMap<>();
-        now.unserved()
-                .forEachEntry((proxy, count) ->
-                        unserved.put(proxy, TopRow.rate(before.unserved().path(proxy), count, seconds)));
+        now.failedWithoutTarget()
+                .forEach((proxy, count) -> unserved.put(
+                        proxy, TopRow.rate(before.failedWithoutTarget().getOrDefault(proxy, 0L), count, seconds)));
         unserved.values().removeIf(rate -> rate == 0);
         return new TopFrame(List.copyOf(rows.values()), unserved);
     }
 
-    private List<TopRow> sorted(TopRow.Order order, boolean reversed) {
-        Comparator<TopRow> comparator = order.comparator();
-        return rows.stream()
-                .sorted(reversed ? comparator.reversed() : comparator)
-                .toList();
+    public TopFrame sorted(TopRow.Order order, boolean reversed) {
+        Comparator<TopRow> comparator = reversed ? order.comparator().reversed() : order.comparator();
+        return new TopFrame(targets.stream().sorted(comparator).toList(), failedWithoutTargetPerSec);
     }
 
     /**
@@ -76,7 +70,7 @@ public record TopFrame(List<TopRow> rows, Map<String, Double> unserved) {
      * @param height most lines
      */
     public List<String> lines(String head, TopRow.Order order, boolean reversed, int width, int height) {
-        List<TopRow> sorted = sorted(order, reversed);
+        List<TopRow> sorted = sorted(order, reversed).targets;
         int shown = Math.min(sorted.size(), Math.max(1, height - OTHER_LINES));
         List<String> lines = new ArrayList<>(List.of(head, totals(), unservedLine()));
         lines.addAll(table(sorted.subList(0, shown)).lines());
@@ -90,47 +84,49 @@ public record TopFrame(List<TopRow> rows, Map<String, Double> unserved) {
     }
 
     private String totals() {
-        double opened = rows.stream().mapToDouble(TopRow::opened).sum();
-        long active = rows.stream().mapToLong(TopRow::active).sum();
-        double to = rows.stream().mapToDouble(TopRow::bytesToTarget).sum();
-        double from = rows.stream().mapToDouble(TopRow::bytesToClient).sum();
-        return CountFormat.text(opened) + " new/s, " + active + " active, " + bytes(to) + " to targets, " + bytes(from)
+        double opened = targets.stream().mapToDouble(TopRow::openedPerSec).sum();
+        long active = targets.stream().mapToLong(TopRow::active).sum();
+        double to = targets.stream().mapToDouble(TopRow::bytesToTargetPerSec).sum();
+        double from = targets.stream().mapToDouble(TopRow::bytesToClientPerSec).sum();
+        return TextFormat.count(opened) + " new/s, " + active + " active, " + bytes(to) + " to targets, " + bytes(from)
                 + " from them";
     }
 
     private String unservedLine() {
-        return unserved.entrySet().stream()
-                .map(proxy -> CountFormat.text(proxy.getValue()) + "/s of " + proxy.getKey() + " fail without a target")
+        return failedWithoutTargetPerSec.entrySet().stream()
+                .map(proxy -> TextFormat.count(proxy.getValue()) + "/s of " + proxy.getKey() + " fail without a target")
                 .collect(Collectors.joining(", "));
     }
 
     private static String bytes(double rate) {
-        String amount = CountFormat.text(rate);
+        String amount = TextFormat.count(rate);
         return amount + (amount.contains(" ") ? "" : " ") + "B/s";
     }
 
     private static Table table(List<TopRow> rows) {
-        Table table =
-                new Table("PROXY", "TARGET", "NOW", "NEW/s", "FAIL/s", "ACTIVE", "PKT/s", "TO B/s", "FROM B/s", "WHY");
-        rows.forEach(row -> table.row(
-                row.proxy(),
-                row.target(),
-                row.weight(),
-                CountFormat.text(row.opened()),
-                CountFormat.text(row.failed()),
-                row.active(),
-                CountFormat.text(row.packets()),
-                CountFormat.text(row.bytesToTarget()),
-                CountFormat.text(row.bytesToClient()),
-                row.reason()));
-        return table;
-    }
-
-    public ObjectNode json(TopRow.Order order, boolean reversed) {
-        ObjectNode frame = JsonNodeFactory.instance.objectNode();
-        ArrayNode targets = frame.putArray("targets");
-        sorted(order, reversed).forEach(row -> targets.add(row.json()));
-        unserved.forEach(frame.putObject("failed-without-target-per-sec")::put);
-        return frame;
+        return new Table(
+                        "PROXY",
+                        "TARGET",
+                        "EFFECTIVE",
+                        "NEW/s",
+                        "FAIL/s",
+                        "ACTIVE",
+                        "PKT/s",
+                        "TO B/s",
+                        "FROM B/s",
+                        "WHY")
+                .rows(
+                        rows,
+                        row -> List.of(
+                                row.proxyName(),
+                                row.targetId(),
+                                row.effectiveWeight(),
+                                TextFormat.count(row.openedPerSec()),
+                                TextFormat.count(row.failedPerSec()),
+                                row.active(),
+                                TextFormat.count(row.packetsPerSec()),
+                                TextFormat.count(row.bytesToTargetPerSec()),
+                                TextFormat.count(row.bytesToClientPerSec()),
+                                row.reason()));
     }
 }

@@ -1,39 +1,37 @@
 package io.weir.cli.render;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.weir.admin.routes.TrafficRoutes.VolumeView;
 import java.util.Comparator;
+import java.util.function.Function;
+import java.util.function.ToDoubleFunction;
 
 /**
- * The traffic of a target of a proxy, per second.
+ * One row of {@code weir top}: a target's traffic in one proxy. The components are the fields of {@code --json}.
  *
- * @param weight effective weight in the first of the proxy's groups that has the target
- * @param reason of this weight
- * @param active open connections
- * @param opened new connections
- * @param failed failed connection attempts
- * @param packets in both directions
+ * @param effectiveWeight the weight in the first of the proxy's groups that has the target
+ * @param reason the reason for that weight
+ * @param active the number of open connections
+ * @param packetsPerSec the packet rate of both directions together
  */
 public record TopRow(
-        String proxy,
-        String target,
-        int weight,
+        String proxyName,
+        String targetId,
+        int effectiveWeight,
         String reason,
         long active,
-        double opened,
-        double failed,
-        double packets,
-        double bytesToTarget,
-        double bytesToClient) {
+        double openedPerSec,
+        double failedPerSec,
+        double packetsPerSec,
+        double bytesToTargetPerSec,
+        double bytesToClientPerSec) {
 
     /** The order of the rows. */
     public enum Order {
-        NEW(Comparator.comparingDouble(TopRow::opened).reversed()),
+        NEW(Comparator.comparingDouble(TopRow::openedPerSec).reversed()),
         ACTIVE(Comparator.comparingLong(TopRow::active).reversed()),
         BYTES(Comparator.comparingDouble(TopRow::bytes).reversed()),
-        PACKETS(Comparator.comparingDouble(TopRow::packets).reversed()),
-        TARGET(Comparator.comparing(TopRow::target));
+        PACKETS(Comparator.comparingDouble(TopRow::packetsPerSec).reversed()),
+        TARGET(Comparator.comparing(TopRow::targetId));
 
         private final Comparator<TopRow> comparator;
 
@@ -43,7 +41,7 @@ public record TopRow(
 
         /** The comparator. Rows with equal values keep their places from page to page. */
         Comparator<TopRow> comparator() {
-            return comparator.thenComparing(TopRow::proxy).thenComparing(TopRow::target);
+            return comparator.thenComparing(TopRow::proxyName).thenComparing(TopRow::targetId);
         }
 
         /** The key that selects this order. */
@@ -52,50 +50,30 @@ public record TopRow(
         }
     }
 
-    /**
-     * @param before row of the target in the earlier sample, as {@link TargetRows}
-     * @param now its row in the later sample
-     */
-    static TopRow between(JsonNode before, JsonNode now, double seconds) {
+    static TopRow between(TargetRow before, TargetRow now, double seconds) {
+        ToDoubleFunction<Function<VolumeView, Long>> rate = counter -> rate(
+                before.volume().map(counter).orElse(0L),
+                now.volume().map(counter).orElse(0L),
+                seconds);
         return new TopRow(
-                now.path("proxy-name").asText(),
-                now.path("target-id").asText(),
-                now.path("effective-weight").asInt(),
-                now.path("reason").asText(),
-                now.path("volume").path("active").asLong(),
-                rate(before.path("opened"), now.path("opened"), seconds),
-                rate(before.path("failed"), now.path("failed"), seconds),
-                rate(before, now, "packets-to-target", seconds) + rate(before, now, "packets-to-client", seconds),
-                rate(before, now, "bytes-to-target", seconds),
-                rate(before, now, "bytes-to-client", seconds));
+                now.proxyName(),
+                now.health().targetId(),
+                now.health().effectiveWeight(),
+                now.health().reason(),
+                now.volume().map(VolumeView::active).orElse(0L),
+                rate(before.opened(), now.opened(), seconds),
+                rate(before.failed(), now.failed(), seconds),
+                rate.applyAsDouble(VolumeView::packetsToTarget) + rate.applyAsDouble(VolumeView::packetsToClient),
+                rate.applyAsDouble(VolumeView::bytesToTarget),
+                rate.applyAsDouble(VolumeView::bytesToClient));
     }
 
-    private static double rate(JsonNode before, JsonNode now, String counter, double seconds) {
-        return rate(before.path("volume").path(counter), now.path("volume").path(counter), seconds);
-    }
-
-    /** The rate of a counter. If the counter has decreased, it has started again at 0. */
-    static double rate(JsonNode before, JsonNode now, double seconds) {
-        long more = now.asLong() - before.asLong();
-        return (more < 0 ? now.asLong() : more) / seconds;
+    /** The rate of a counter. A counter that has decreased was reset to 0. */
+    static double rate(long before, long now, double seconds) {
+        return (now < before ? now : now - before) / seconds;
     }
 
     double bytes() {
-        return bytesToTarget + bytesToClient;
-    }
-
-    ObjectNode json() {
-        return JsonNodeFactory.instance
-                .objectNode()
-                .put("proxy-name", proxy)
-                .put("target-id", target)
-                .put("effective-weight", weight)
-                .put("reason", reason)
-                .put("active", active)
-                .put("opened-per-sec", opened)
-                .put("failed-per-sec", failed)
-                .put("packets-per-sec", packets)
-                .put("bytes-to-target-per-sec", bytesToTarget)
-                .put("bytes-to-client-per-sec", bytesToClient);
+        return bytesToTargetPerSec + bytesToClientPerSec;
     }
 }

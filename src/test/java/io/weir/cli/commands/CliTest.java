@@ -271,6 +271,8 @@ class CliTest {
     @Test
     void status_prints_columns() {
         assertThat(run("status", "--pin-path", "/pins")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).startsWith("LISTENER").doesNotContain("INTERFACE");
+        assertThat(run("status", "-v", "--pin-path", "/pins")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString().lines())
                 .contains(
                         "INTERFACE  ATTACHED",
@@ -279,8 +281,8 @@ class CliTest {
                         "192.0.2.80:80  tcp       10.0.0.1:80 100.0%",
                         "TARGET       ACTIVE  CONNECTIONS  BYTES TO  BYTES FROM",
                         "10.0.0.1:80       1           20       300        4000",
-                        "NOT PLAINLY FORWARDED  VERDICT  PACKETS",
-                        "not_service            passed         7");
+                        "OTHER PACKETS  VERDICT  PACKETS",
+                        "not_service    passed         7");
     }
 
     @Test

@@ -35,7 +35,7 @@ class ClusterCommandTest extends NodeCommandFixture {
                         "insecure: whoever reaches the port can join; write a :keyring-file",
                         "links without forward secrecy: to lb-3; upgrade them, then write :require-forward-secrecy true",
                         "own, unprotected         3",
-                        "of lb-2, held ready     40",
+                        "of lb-2, replicated     40",
                         "taken over               5",
                         "lag p99, ms            7.0",
                         "wrong_key             2");

@@ -33,6 +33,10 @@ class ConnectionPrinterTest {
     private final PrintWriter out = new PrintWriter(text);
     private int visited;
 
+    private static JsonNode page(List<JsonNode> rows) {
+        return JsonNodeFactory.instance.arrayNode().addAll(rows);
+    }
+
     private static ObjectNode row(String client) {
         return JsonNodeFactory.instance
                 .objectNode()
@@ -48,9 +52,9 @@ class ConnectionPrinterTest {
     @Test
     void the_heading_is_repeated_only_for_another_column_and_columns_never_get_narrower() {
         ConnectionPrinter printer = new ConnectionPrinter(out, false);
-        printer.print(List.of(row("192.0.2.9:40000")));
-        printer.print(List.of(row("192.0.2.10:1")));
-        printer.print(List.of(row("192.0.2.11:1").put("hello-read", true).put("sni-route", "a\033b")));
+        printer.print(page(List.of(row("192.0.2.9:40000"))));
+        printer.print(page(List.of(row("192.0.2.10:1"))));
+        printer.print(page(List.of(row("192.0.2.11:1").put("hello-read", true).put("sni-route", "a\033b"))));
         printer.finish();
 
         assertThat(text).hasToString("""
@@ -68,8 +72,8 @@ class ConnectionPrinterTest {
         for (int count = 0; count <= rows.size(); count++) {
             text.getBuffer().setLength(0);
             ConnectionPrinter printer = new ConnectionPrinter(out, true);
-            printer.print(rows.subList(0, count / 2));
-            printer.print(rows.subList(count / 2, count));
+            printer.print(page(rows.subList(0, count / 2)));
+            printer.print(page(rows.subList(count / 2, count)));
             printer.finish();
 
             assertThat(text).hasToString(CliJson.write(rows.subList(0, count)) + "\n");

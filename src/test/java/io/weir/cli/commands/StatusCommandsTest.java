@@ -39,24 +39,29 @@ class StatusCommandsTest extends NodeCommandFixture {
 
         assertThat(out.toString().lines())
                 .contains(
-                        "INTERFACE  ATTACHED  WHY",
-                        "eth0       native    the driver has it",
                         "web",
-                        "  TARGET         WEIGHT  NOW  ACTIVE  HEALTH       WHY",
-                        "  10.0.0.1:8080      70    0      12  forced down  administratively down",
-                        "  10.0.0.2:8080      30  100      12  unknown      took over from disabled",
-                        "                                                   targets",
+                        "  TARGET         WEIGHT  EFFECTIVE  ACTIVE  HEALTH       WHY",
+                        "  10.0.0.1:8080      70          0      12  forced down  administratively down",
+                        "  10.0.0.2:8080      30        100      12  unknown      took over from disabled",
+                        "                                                         targets",
                         "web, clients from 192.168.0.0/16",
-                        "NOT PLAINLY FORWARDED  VERDICT  PACKETS",
-                        "no_target              dropped        7");
+                        "OTHER PACKETS  VERDICT  PACKETS",
+                        "no_target      dropped        7");
         assertThat(out.toString())
                 .containsPattern(
                         "\\Aweir 1\\.2\\.3 at \\Q" + rig.admin.url() + "\\E, up \\d+ s\nthe configuration is applied\n"
-                                + "warning: the firewall drops something: accept it\n")
+                                + "warning: the firewall drops something: accept it\n\nweb\n")
+                .doesNotContain("INTERFACE")
                 .containsPattern("10.0.0.3:8080 +web +open +\\d+ s +opened by the operator")
                 .containsPattern("VRRP INSTANCE +ROLE +SINCE\nclients +master ");
         assertThat(out.toString().lines()).allMatch(line -> line.length() <= Table.WIDTH);
         assertThat(err.toString()).isEmpty();
+    }
+
+    @Test
+    void verbose_status_lists_the_interfaces() {
+        assertThat(run("status", "-v")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).contains("\nINTERFACE  ATTACHED  WHY\neth0       native    the driver has it\n");
     }
 
     @Test

@@ -2,12 +2,13 @@ package io.weir.cli.render;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.node.MissingNode;
 import io.weir.cli.CliJson;
+import io.weir.cli.ViewReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -23,8 +24,8 @@ class TopFrameTest {
         String json = "[" + String.join(",", rows) + "]";
         return new TopFrame.Sample(
                 seconds * 1_000_000_000,
-                CliJson.read(json.getBytes(StandardCharsets.UTF_8)),
-                MissingNode.getInstance());
+                ViewReader.list(CliJson.read(json.getBytes(StandardCharsets.UTF_8)), TargetRow.class),
+                Map.of());
     }
 
     private static String row(String proxy, String target, int opened, int active, int packets, int bytes) {
@@ -51,7 +52,8 @@ class TopFrameTest {
         "TARGET, false, t1 t2 t3"
     })
     void the_busiest_comes_first(TopRow.Order order, boolean reversed, String targets) throws IOException {
-        assertThat(three().json(order, reversed).path("targets").findValuesAsText("target-id"))
+        assertThat(three().sorted(order, reversed).targets())
+                .extracting(TopRow::targetId)
                 .containsExactly(targets.split(" "));
     }
 
@@ -62,10 +64,19 @@ class TopFrameTest {
                         "head",
                         "15 new/s, 9 active, 6.5 kB/s to targets, 0 B/s from them",
                         "",
-                        "PROXY  TARGET  NOW  NEW/s  FAIL/s  ACTIVE  PKT/s  TO B/s  FROM B/s  WHY",
-                        "a      t1       50     10       0       1      5   4.5 k         0  as configured",
-                        "a      t2       50      5       0       5     20       1         0  as configured",
-                        "b      t3       50      0       0       3     10   2.0 k         0  as configured");
+                        "PROXY  TARGET  EFFECTIVE  NEW/s  FAIL/s  ACTIVE  PKT/s  TO B/s  FROM B/s  WHY",
+                        "a      t1             50     10       0       1      5   4.5 k         0  as configured",
+                        "a      t2             50      5       0       5     20       1         0  as configured",
+                        "b      t3             50      0       0       3     10   2.0 k         0  as configured");
+    }
+
+    @Test
+    void json_has_the_released_field_names() throws IOException {
+        TopFrame frame = TopFrame.between(failing(10, 4, 1), failing(12, 18, 7));
+        assertThat(CliJson.line(frame)).isEqualTo("""
+                {"targets":[{"proxy-name":"a","target-id":"t1","effective-weight":50,"reason":"as configured","active":1,\
+                "opened-per-sec":0.0,"failed-per-sec":7.0,"packets-per-sec":0.0,"bytes-to-target-per-sec":0.0,\
+                "bytes-to-client-per-sec":0.0}],"failed-without-target-per-sec":{"b":3.0}}""");
     }
 
     @Test
@@ -79,24 +90,21 @@ class TopFrameTest {
     private static TopFrame.Sample failing(long seconds, int atTarget, int unserved) throws IOException {
         TopFrame.Sample sample =
                 look(seconds, row("a", "t1", 0, 1, 0, 0).replaceFirst("\\{", "{\"failed\":" + atTarget + ","));
-        return new TopFrame.Sample(
-                sample.nanos(),
-                sample.targets(),
-                CliJson.read(("{\"b\":" + unserved + "}").getBytes(StandardCharsets.UTF_8)));
+        return new TopFrame.Sample(sample.nanos(), sample.targets(), Map.of("b", (long) unserved));
     }
 
     @Test
     void a_counter_that_began_anew_is_no_negative_rate() throws IOException {
         TopFrame frame = TopFrame.between(look(1, row("a", "t", 100, 0, 50, 50)), look(2, row("a", "t", 3, 0, 5, 7)));
-        assertThat(frame.rows().getFirst().opened()).isEqualTo(3);
-        assertThat(frame.rows().getFirst().bytesToTarget()).isEqualTo(7);
+        assertThat(frame.targets().getFirst().openedPerSec()).isEqualTo(3);
+        assertThat(frame.targets().getFirst().bytesToTargetPerSec()).isEqualTo(7);
     }
 
     @Test
     void a_target_of_several_groups_is_one_row_and_the_rows_of_several_proxies_add_up() throws IOException {
         String[] rows = {row("a", "t", 0, 4, 0, 0), row("a", "t", 0, 4, 0, 0), row("b", "t", 0, 3, 0, 0)};
         TopFrame frame = TopFrame.between(look(1, rows), look(2, rows));
-        assertThat(frame.rows()).hasSize(2);
+        assertThat(frame.targets()).hasSize(2);
         assertThat(frame.lines("", TopRow.Order.NEW, false, 80, 24).get(1)).contains(" 7 active");
     }
 

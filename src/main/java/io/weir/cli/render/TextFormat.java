@@ -1,0 +1,55 @@
+package io.weir.cli.render;
+
+import io.weir.admin.views.ViewJson;
+import java.util.Locale;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Formats values for tables and messages. */
+public final class TextFormat {
+
+    private static final String UNITS = " kMGTPE";
+
+    private TextFormat() {}
+
+    /** Three digits and a decimal prefix, as in {@code 12.3 k}. */
+    static String count(double number) {
+        double scaled = number;
+        int unit = 0;
+        while (scaled >= 999.5 && unit < UNITS.length() - 1) {
+            scaled /= 1000;
+            unit++;
+        }
+        boolean isWhole = scaled >= 99.95 || (unit == 0 && scaled == Math.rint(scaled));
+        return String.format(Locale.ROOT, isWhole ? "%.0f" : "%.1f", scaled)
+                + (unit == 0 ? "" : " " + UNITS.charAt(unit));
+    }
+
+    /** The two largest units, as in {@code 5 min 3 s}. */
+    public static String duration(long millis) {
+        long seconds = millis / 1000;
+        if (seconds < 60) {
+            return seconds + " s";
+        }
+        if (seconds < 3600) {
+            return seconds / 60 + " min" + rest(seconds % 60, "s");
+        }
+        if (seconds < 86_400) {
+            return seconds / 3600 + " h" + rest(seconds % 3600 / 60, "min");
+        }
+        return seconds / 86_400 + " d" + rest(seconds % 86_400 / 3600, "h");
+    }
+
+    private static String rest(long number, String unit) {
+        return number == 0 ? "" : " " + number + " " + unit;
+    }
+
+    public static String duration(Optional<Long> millis) {
+        return millis.map(TextFormat::duration).orElse("-");
+    }
+
+    /** The constant's name in the admin API, or a question mark if a newer node sent an unknown one. */
+    public static String word(@Nullable Enum<?> constant) {
+        return constant == null ? "?" : ViewJson.kebab(constant);
+    }
+}
