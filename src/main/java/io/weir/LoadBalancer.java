@@ -2,6 +2,7 @@
 package io.weir;
 
 import io.prometheus.client.Collector;
+import io.weir.admin.metrics.Metrics.Format;
 import io.weir.api.Circuits;
 import io.weir.api.Cluster;
 import io.weir.api.Connections;
@@ -49,72 +50,72 @@ public final class LoadBalancer implements Operations {
 
     @Override
     public void apply(Desired desired) {
-        node.apply(desired);
+        node.operations().apply(desired);
     }
 
     @Override
     public void replace(Desired desired) {
-        node.replace(desired);
+        node.operations().replace(desired);
     }
 
     @Override
     public Proxies proxies() {
-        return node.proxies();
+        return node.operations().proxies();
     }
 
     @Override
     public Routes routes(String proxy) {
-        return node.routes(proxy);
+        return node.operations().routes(proxy);
     }
 
     @Override
     public SniRoutes sniRoutes(String proxy) {
-        return node.sniRoutes(proxy);
+        return node.operations().sniRoutes(proxy);
     }
 
     @Override
     public Interfaces interfaces() {
-        return node.interfaces();
+        return node.operations().interfaces();
     }
 
     @Override
     public Health health() {
-        return node.health();
+        return node.operations().health();
     }
 
     @Override
     public Drains drains() {
-        return node.drains();
+        return node.operations().drains();
     }
 
     @Override
     public Circuits circuits() {
-        return node.circuits();
+        return node.operations().circuits();
     }
 
     @Override
     public Dns dns() {
-        return node.dns();
+        return node.operations().dns();
     }
 
     @Override
     public RateLimiting rateLimits() {
-        return node.rateLimits();
+        return node.operations().rateLimits();
     }
 
     @Override
     public void enableStatistics(boolean enabled) {
-        node.enableStatistics(enabled);
+        node.operations().enableStatistics(enabled);
     }
 
     @Override
     public void rebalance() {
-        node.rebalance();
+        node.operations().rebalance();
     }
 
     @Override
     public Snapshot status() {
-        return node.status();
+        return node.operations().status();
     }
 
     /** Lists, counts and ends connections. */
@@ -144,7 +145,7 @@ public final class LoadBalancer implements Operations {
 
     /** All metrics in the text format of Prometheus, as the metrics listener serves them. */
     public String metrics() {
-        return node.metrics();
+        return node.metrics().text(Format.PROMETHEUS);
     }
 
     /**
@@ -152,7 +153,7 @@ public final class LoadBalancer implements Operations {
      * closed: after that it can read nothing, and a scrape of the registry fails.
      */
     public Collector collector() {
-        return node.collector();
+        return node.metrics().collector();
     }
 
     /** Stops the load balancer. The data path keeps forwarding, unless the settings have {@code :on-stop :detach}. */

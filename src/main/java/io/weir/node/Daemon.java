@@ -9,18 +9,24 @@ import io.weir.config.ConfigException;
 import io.weir.config.StoredList;
 import io.weir.engine.Scheduler;
 import io.weir.linux.files.LineFile;
+import io.weir.model.Change;
 import io.weir.model.Desired;
 import io.weir.model.Outage;
 import io.weir.model.Settings;
 import io.weir.node.host.HeapWatch;
 import io.weir.node.host.HostObstacles;
 import io.weir.node.host.NodeSummary;
+import io.weir.node.host.OwnAddress;
 import io.weir.node.host.RuntimeFile;
+import io.weir.node.host.SourceUses;
 import io.weir.node.host.SystemdNotifier;
+import io.weir.node.peers.ClusterReload;
+import io.weir.node.peers.RevisionService;
 import io.weir.node.peers.StoredClientLists;
 import io.weir.node.reload.AdminReload;
 import io.weir.node.reload.ConfigSource;
 import io.weir.node.reload.ConfigWatch;
+import io.weir.node.reload.FileCodec;
 import io.weir.node.reload.ManagementServers;
 import io.weir.node.reload.OwnFile;
 import io.weir.node.reload.Reload;
@@ -29,6 +35,7 @@ import io.weir.node.reload.ReloadRequests;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
@@ -39,9 +46,12 @@ import org.slf4j.LoggerFactory;
  * The node that {@code weir run} starts: a load balancer that follows its configuration file, with its admin API and
  * metrics listeners if they are enabled.
  */
-public final class Daemon implements RunningNode {
+public final class Daemon implements RunningNode, Configurations {
 
     private static final Logger LOG = LoggerFactory.getLogger(Daemon.class);
+
+    /** The engine runs at least once a second, but its writes to the kernel may wait for a busy processor. */
+    private static final long ENGINE_STALL_MS = 20_000;
 
     private final Node node;
     private final ManagementServers servers;
@@ -65,17 +75,23 @@ public final class Daemon implements RunningNode {
                 .map(file -> new ConfigSource(
                         file,
                         request.statistics(),
-                        node.revisions()
-                                .<UnaryOperator<ConfigSource.Wanted>>map(
-                                        revisions -> new OwnFile(revisions, node::replaceOwn, request.desired()))
+                        node.shared
+                                .revisions()
+                                .<UnaryOperator<ConfigSource.Wanted>>map(revisions ->
+                                        new OwnFile(revisions, node.operations::replaceOwn, request.desired()))
                                 .orElse(UnaryOperator.identity())));
         this.record = ReloadRecord.open(ReloadRecord.of(settings.pinPath()));
         this.servers = new ManagementServers(
-                admin -> AdminServer.start(
-                        admin, AdminApiSetup.managedNode(node, participation, adminReload(), configurations())),
-                page -> MetricsServer.start(page, node.allMetrics()));
+                admin -> AdminServer.start(admin, managedNode()), page -> MetricsServer.start(page, node.metrics()));
         this.reload = new Reload(
-                node, node::unresolved, node::rereadKeys, servers, node.reloads(), record, this::reloadEnded);
+                node.operations,
+                node.probes::unresolved,
+                cluster ->
+                        node.clusterService.map(peers -> peers.reload(cluster)).orElse(ClusterReload.NONE),
+                servers,
+                node.reloads(),
+                record,
+                this::reloadEnded);
         this.requests = new ReloadRequests(this::reload);
         this.watch = request.file().filter(_ -> request.watch()).map(file -> new ConfigWatch(file, this::fileChanged));
         source.ifPresent(_ -> reload.unsaved().read(request.desired()));
@@ -102,8 +118,10 @@ public final class Daemon implements RunningNode {
 
     @Override
     public void awaitReady() {
-        node.awaitFirstChecks();
-        systemd = SystemdNotifier.ofThisProcess(() -> NodeSummary.of(node.status()), node::works);
+        node.probes.awaitFirstChecks();
+        systemd = SystemdNotifier.ofThisProcess(
+                () -> NodeSummary.of(node.status()),
+                () -> node.engine.now() - node.engine.lastTurn() < ENGINE_STALL_MS);
     }
 
     /** Saves the lists of clients for the next start. A node with revisions has them in its revisions instead. */
@@ -154,17 +172,55 @@ public final class Daemon implements RunningNode {
         fileChanged();
     }
 
-    private Configurations configurations() {
-        return new AdminApiSetup.NodeConfigurations(node.shared(), reload.unsaved(), source.map(ConfigSource::file));
+    private ManagedNode managedNode() {
+        return new ManagedNode(
+                node.operations,
+                node.operations::setWeight,
+                node.connections(),
+                node.persistence(),
+                node.dataplane.loads(),
+                node.stats(),
+                node.diagnosis,
+                node.cluster(),
+                new FileCodec(),
+                node.engine::subscribe,
+                source.map(from -> new AdminReload(reload, from)),
+                this,
+                node::vipRoles,
+                participation::bgp,
+                participation,
+                () -> HostObstacles.of(node.status()),
+                () -> SourceUses.of(node.status()),
+                node.outages()::all,
+                node.probes::firstChecks,
+                OwnAddress::is,
+                node.refusedCalls,
+                Version.text());
+    }
+
+    @Override
+    public Optional<RevisionService> revisions() {
+        return node.shared.revisions();
+    }
+
+    @Override
+    public Map<String, Optional<List<Change>>> toPeers() {
+        return node.shared.differences();
+    }
+
+    @Override
+    public Optional<List<Change>> toFile() {
+        return reload.unsaved().toFile();
+    }
+
+    @Override
+    public String invite() {
+        return node.shared.invite(source.orElseThrow().file());
     }
 
     @Override
     public Optional<Desired> configuration() {
         return node.status().desired();
-    }
-
-    private Optional<ManagedNode.Reload> adminReload() {
-        return source.map(from -> new AdminReload(reload, from));
     }
 
     private void reload(String why) {
@@ -184,7 +240,7 @@ public final class Daemon implements RunningNode {
 
     @Override
     public List<String> attachments() {
-        return node.interfaces().list().stream()
+        return node.operations.interfaces().list().stream()
                 .map(hook -> hook.interfaceName() + ": "
                         + hook.attached()
                                 .map(mode -> mode.name().toLowerCase(Locale.ROOT))
@@ -194,7 +250,7 @@ public final class Daemon implements RunningNode {
 
     @Override
     public void onHangup() {
-        node.statistics().reopenAccessLog();
+        node.statistics.reopenAccessLog();
         requests.request("SIGHUP");
     }
 

@@ -10,60 +10,64 @@ import io.weir.node.host.Forwarding;
 import io.weir.node.host.HeldVips;
 import io.weir.node.host.HostAddresses;
 import io.weir.node.host.UnansweredAddresses;
+import io.weir.node.peers.RevisionService;
 import io.weir.node.problems.BackupTraffic;
 import io.weir.node.problems.EmptyGroups;
-import io.weir.node.problems.ForwardingOff;
 import io.weir.node.problems.MissingVips;
 import io.weir.node.problems.OutageWatch;
 import io.weir.node.problems.PortShortage;
 import io.weir.node.problems.VipOwnerRecord;
 import io.weir.node.vip.VipWatch;
-import io.weir.stats.DataPathCounts;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** Connects each kind of outage to the part of a load balancer that knows of it. */
 final class NodeOutages {
 
     private NodeOutages() {}
 
-    static void connect(
-            OutageWatch watch,
-            Node node,
-            VipWatch vips,
-            DataPathCounts counts,
-            ForwardingOff forwarding,
-            VipOwnerRecord held) {
+    static void connect(Node node, VipOwnerRecord held) {
+        OutageWatch watch = node.outages();
+        VipWatch vips = node.vips;
         MissingVips missing = new MissingVips(HeldVips::speaksVrrp, UnansweredAddresses::ask, held);
-        BackupTraffic backup = new BackupTraffic(counts);
-        PortShortage ports = new PortShortage(counts);
+        BackupTraffic backup = new BackupTraffic(node.counts);
+        PortShortage ports = new PortShortage(node.counts);
         watch.add(Kind.VIP_MISSING, () -> missing.find(node.status(), vips.roles(), HostAddresses.read()))
                 .add(
                         Kind.FORWARDING_OFF,
-                        () -> forwarding.find(node.status(), Forwarding.ofThisHost(), HostAddresses.read()))
-                .add(Kind.NO_TARGET, () -> EmptyGroups.find(node.status(), node.localFaults()))
+                        () -> node.forwarding.find(node.status(), Forwarding.ofThisHost(), HostAddresses.read()))
+                .add(
+                        Kind.NO_TARGET,
+                        () -> EmptyGroups.find(
+                                node.status(), node.engine.state().checks().localFaults()))
                 .add(
                         Kind.TRAFFIC_ON_BACKUP,
                         () -> backup.find(
                                 node.status(), vips.roles(), HostAddresses.read(), System.currentTimeMillis()))
                 .addSingle(
                         Kind.PROGRAM_REFUSED,
-                        () -> node.delayedBindingRefusal().flatMap(why -> unserved(node.status(), why)))
+                        () -> node.dataplane.delayedBindingRefusal().flatMap(why -> unserved(node.status(), why)))
                 .addSingle(Kind.NO_SOURCE_PORT, () -> ports.find(node.status(), System.nanoTime() / 1_000_000))
                 .addSingle(Kind.ROLE_UNKNOWN, () -> vips.trouble().or(missing::silentEnd))
                 .add(Kind.PEER_DEAD, () -> deadPeers(node.cluster()))
-                .add(Kind.HEALTH_DISPUTED, node::disagreements)
-                .addSingle(Kind.STATE_NOT_STORED, node::stateTrouble)
+                .add(
+                        Kind.HEALTH_DISPUTED,
+                        () -> node.clusterService
+                                .map(cluster -> cluster.facts().disagreements())
+                                .orElse(List.of()))
+                .addSingle(
+                        Kind.STATE_NOT_STORED,
+                        () -> node.stateStore
+                                .trouble()
+                                .or(() -> node.shared.revisions().flatMap(RevisionService::storageError)))
                 .addSingle(
                         Kind.ACCESS_LOG_LOSS,
-                        () -> node.statistics()
+                        () -> node.statistics
                                 .accessLogLoss()
                                 .reason()
                                 .map(why -> "lines of the access log are being lost: " + why))
                 .addSingle(Kind.RELOAD_FAILED, node.reloads()::failure);
-        Stream.of(Kind.CONFIG_DIFFERS, Kind.REVISION_REFUSED, Kind.REVISION_FORK, Kind.REVISION_UNCONFIRMED)
-                .forEach(kind -> watch.add(kind, () -> node.shared().outages(kind)));
+        node.shared.addOutages(watch);
     }
 
     private static Optional<String> unserved(Snapshot status, String refusal) {

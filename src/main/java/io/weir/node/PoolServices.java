@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.node;
 
-import io.weir.api.Persistence;
 import io.weir.dataplane.KernelDataplane;
 import io.weir.engine.Scheduler;
 import io.weir.engine.loop.Engine;
@@ -9,11 +8,9 @@ import io.weir.flow.persistence.PersistenceExchange;
 import io.weir.model.ProxyOption;
 import io.weir.node.checks.ConnectionResets;
 import io.weir.node.checks.HealthNotifier;
-import io.weir.node.operations.StoredClients;
 import io.weir.node.peers.ClusterService;
 import io.weir.probe.ProcessReaper;
 import io.weir.stats.DataPathCounts;
-import io.weir.stats.TargetLoads;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -65,14 +62,6 @@ final class PoolServices implements AutoCloseable {
         lastRound = now;
         exchange.round(engine::now);
         rest = REST * (engine.now() - now);
-    }
-
-    Persistence persistence() {
-        return new StoredClients(dataplane.persistence(), engine::snapshot);
-    }
-
-    TargetLoads loads() {
-        return dataplane.loads();
     }
 
     @Override

@@ -14,6 +14,7 @@ import io.weir.node.host.RuntimeFile;
 import io.weir.node.host.StandbyFile;
 import io.weir.node.host.VipFile;
 import io.weir.node.peers.ClusterService;
+import io.weir.node.peers.RevisionService;
 import io.weir.policy.VipRole;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -55,8 +56,8 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         this.file = StandbyFile.of(pinPath);
         this.isStandby = file.exists();
         this.announcer = new Announcer(pinPath, node::status, this::unready);
-        node.peers().ifPresent(peers -> peers.reportOutWhen(this::isOut));
-        node.allMetrics().addBgp(announcer::status);
+        node.clusterService.ifPresent(peers -> peers.reportOutWhen(this::isOut));
+        node.metrics().addBgp(announcer::status);
         node.outages()
                 .add(Outage.Kind.BGP_DOWN, () -> announcer.status().outages())
                 .add(
@@ -68,9 +69,19 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
     synchronized void start() {
         vips = Optional.of(new VipFile(pinPath, node::status, this::nodeAddresses));
         ready = Optional.of(new ReadyFile(
-                pinPath, node::status, node::starting, () -> standby().or(node::standstill)));
+                pinPath, node::status, this::starting, () -> standby().or(this::cannotForward)));
         announcer.start();
         node.outages().look();
+    }
+
+    /** What a starting node still waits for: the state of its peers, or the first health checks. Once empty, it stays empty. */
+    private Optional<String> starting() {
+        return node.clusterService.flatMap(ClusterService::behind).or(node.probes::firstChecks);
+    }
+
+    /** Why this host should take no VIP although its data path is attached. */
+    private Optional<String> cannotForward() {
+        return node.forwarding.standstill().or(() -> node.shared.revisions().flatMap(RevisionService::yields));
     }
 
     private Set<String> nodeAddresses() {
@@ -78,7 +89,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
                         node.status().settings().stream()
                                 .flatMap(settings -> settings.control().cluster().seeds().stream())
                                 .map(seed -> seed.host()),
-                        node.peers().stream()
+                        node.clusterService.stream()
                                 .flatMap(peers -> peers.membership().members().stream())
                                 .map(member -> member.address().host()))
                 .collect(Collectors.toSet());
@@ -140,10 +151,10 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
     }
 
     private Optional<String> whyNeeded() {
-        if (node.peers().isEmpty()) {
+        if (node.clusterService.isEmpty()) {
             return Optional.of("it has no :cluster, so no other node holds its connections");
         }
-        ClusterService cluster = node.peers().orElseThrow();
+        ClusterService cluster = node.clusterService.orElseThrow();
         Supplier<Optional<String>> alone =
                 () -> Optional.of("no other node can take the VIPs: start one, or see 'weir status' there")
                         .filter(_ -> !cluster.hasPeerInService());

@@ -36,7 +36,6 @@ import io.weir.model.IpAddress;
 import io.weir.model.NodeLocation;
 import io.weir.model.Settings;
 import io.weir.model.TranslatedSource;
-import io.weir.node.AdminApiSetup;
 import io.weir.node.Daemon;
 import io.weir.node.Node;
 import io.weir.node.RunRequest;
@@ -260,7 +259,9 @@ public final class LocalServices implements CommandServices {
     public RunningNode start(RunRequest request) {
         Desired desired = request.desired();
         return checked(() -> translated(() -> {
-            AdminApiSetup.requireFiles(desired.settings().control().adminApi());
+            if (desired.settings().control().adminApi().enabled()) {
+                AdminServer.requireFiles(desired.settings().control().adminApi());
+            }
             // One processor is idle while the kernel clears the memory of the tables.
             CompletableFuture<Void> classes =
                     desired.settings().control().adminApi().enabled()

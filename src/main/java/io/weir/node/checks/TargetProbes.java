@@ -7,7 +7,6 @@ import io.weir.engine.Scheduler;
 import io.weir.engine.Snapshot;
 import io.weir.engine.facts.CheckResults;
 import io.weir.engine.loop.Engine;
-import io.weir.model.ControlPlane;
 import io.weir.model.Desired;
 import io.weir.model.HealthCheck;
 import io.weir.model.IpAddress;
@@ -16,7 +15,6 @@ import io.weir.model.ProxyTarget;
 import io.weir.model.Subscription;
 import io.weir.node.operations.Probes;
 import io.weir.probe.CheckResult;
-import io.weir.probe.DnsResolver;
 import io.weir.probe.DsrCheckRouter;
 import io.weir.probe.HealthProber;
 import io.weir.probe.NameResolver;
@@ -58,16 +56,12 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         this(engine, resolver, dnsCache, DsrCheckRouter.NONE);
     }
 
-    private TargetProbes(Engine engine, NameResolver resolver, Optional<Path> dnsCache, DsrCheckRouter detours) {
+    public TargetProbes(Engine engine, NameResolver resolver, Optional<Path> dnsCache, DsrCheckRouter detours) {
         this.engine = engine;
         this.updatedFor = engine.state().checks();
         this.seenResults = updatedFor;
         this.checks = new TargetChecks(engine, detours);
         this.names = new NameLookups(engine, resolver, dnsCache);
-    }
-
-    public static TargetProbes over(Engine engine, ControlPlane settings, DsrCheckRouter detours) {
-        return new TargetProbes(engine, new DnsResolver(), settings.dnsCache(), detours);
     }
 
     /**

@@ -4,6 +4,9 @@ import io.weir.api.InterruptedWaitException;
 import io.weir.engine.Snapshot;
 import io.weir.engine.facts.Event;
 import io.weir.engine.loop.Engine;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.ExecutionException;
 
 /**
@@ -33,5 +36,14 @@ record Commands(Engine engine, Runnable store) {
             }
             throw new IllegalStateException(failed);
         }
+    }
+
+    /** Converts a time of the engine's monotonic clock to wall-clock time. */
+    Instant instant(long engineMs) {
+        return Instant.now().minusMillis(engine.now() - engineMs);
+    }
+
+    Optional<Instant> instant(OptionalLong engineMs) {
+        return engineMs.isPresent() ? Optional.of(instant(engineMs.getAsLong())) : Optional.empty();
     }
 }

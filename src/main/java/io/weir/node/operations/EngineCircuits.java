@@ -18,17 +18,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Circuit breakers, from the engine's snapshots. */
-final class EngineCircuits implements Circuits {
-
-    private final Engine engine;
-    private final Commands commands;
-    private final EngineClock clock;
-
-    EngineCircuits(Commands commands) {
-        this.engine = commands.engine();
-        this.commands = commands;
-        this.clock = new EngineClock(engine);
-    }
+record EngineCircuits(Engine engine, Commands commands) implements Circuits {
 
     @Override
     public List<CircuitReport> list() {
@@ -57,7 +47,7 @@ final class EngineCircuits implements Circuits {
                 status.state(),
                 status.errorRate(),
                 status.why(),
-                clock.at(status.since()),
+                commands.instant(status.since()),
                 status.isHeld());
     }
 

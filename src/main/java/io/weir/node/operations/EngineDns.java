@@ -13,15 +13,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 
 /** Host names of targets, from the resolver. */
-final class EngineDns implements Dns {
-
-    private final Engine engine;
-    private final Probes probes;
-
-    EngineDns(Engine engine, Probes probes) {
-        this.engine = engine;
-        this.probes = probes;
-    }
+record EngineDns(Engine engine, Probes probes) implements Dns {
 
     @Override
     public List<NameStatus> list() {

@@ -24,19 +24,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 
 /** Drains, from the engine's snapshots. A waiting caller checks each new snapshot. */
-final class EngineDrains implements Drains {
+record EngineDrains(Engine engine, Commands commands) implements Drains {
 
     private static final Duration LOOK = Duration.ofSeconds(1);
-
-    private final Engine engine;
-    private final Commands commands;
-    private final EngineClock clock;
-
-    EngineDrains(Commands commands) {
-        this.engine = commands.engine();
-        this.commands = commands;
-        this.clock = new EngineClock(engine);
-    }
 
     @Override
     public CompletionStage<List<DrainReport>> start(
@@ -145,8 +135,8 @@ final class EngineDrains implements Drains {
         return new DrainReport(
                 status.target(),
                 status.state(),
-                clock.at(status.since()),
-                clock.at(status.endedAt()),
+                commands.instant(status.since()),
+                commands.instant(status.endedAt()),
                 status.timeout(),
                 status.current(),
                 status.initial(),

@@ -26,19 +26,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** Health of targets, from the engine's snapshots and the checks. */
-final class EngineHealth implements Health {
-
-    private final Engine engine;
-    private final Probes probes;
-    private final Commands commands;
-    private final EngineClock clock;
-
-    EngineHealth(Commands commands, Probes probes) {
-        this.engine = commands.engine();
-        this.probes = probes;
-        this.commands = commands;
-        this.clock = new EngineClock(engine);
-    }
+record EngineHealth(Engine engine, Commands commands, Probes probes) implements Health {
 
     @Override
     public List<TargetHealth> list() {
@@ -75,7 +63,7 @@ final class EngineHealth implements Health {
                 target,
                 health.map(known -> known.status()).orElse(HealthTrack.Status.UNKNOWN),
                 health.map(known -> known.error()).orElse(""),
-                health.map(known -> clock.at(known.since())),
+                health.map(known -> commands.instant(known.since())),
                 Optional.ofNullable(snapshot.conditions().forced().get(target)),
                 checks,
                 probes.checkedBy(target));

@@ -38,34 +38,25 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The Java API: each call becomes a command of the engine, and waits for its answer. */
-public final class EngineOperations implements Operations {
+public class EngineOperations implements Operations {
 
     private final Engine engine;
     private final Probes probes;
     private final Commands commands;
-    private final Optional<Consumer<UnaryOperator<Desired>>> reviser;
 
     /** @param store returns when the engine's state is on the disk */
     public EngineOperations(Engine engine, Probes probes, Runnable store) {
-        this(new Commands(engine, store), probes, Optional.empty());
-    }
-
-    private EngineOperations(Commands commands, Probes probes, Optional<Consumer<UnaryOperator<Desired>>> reviser) {
-        this.engine = commands.engine();
+        this.engine = engine;
         this.probes = probes;
-        this.commands = commands;
-        this.reviser = reviser;
+        this.commands = new Commands(engine, store);
     }
 
-    /** The same, but changes of proxies, routes and rate limits go to a reviser, as functions of the present configuration. */
-    public EngineOperations revisedBy(Consumer<UnaryOperator<Desired>> other) {
-        return new EngineOperations(commands, probes, Optional.of(other));
+    protected EngineOperations(EngineOperations other) {
+        this(other.engine, other.probes, other.commands.store());
     }
 
     /**
@@ -103,12 +94,20 @@ public final class EngineOperations implements Operations {
     }
 
     private void change(Stream<String> hosts, Event.Command command) {
-        Event.NamesResolved names = resolve(hosts);
-        reviser.ifPresentOrElse(
-                present -> present.accept(_ -> outcome(names, command)), () -> commands.carryOut(command));
+        submit(resolve(hosts), command);
     }
 
-    private Desired outcome(Event.NamesResolved names, Event.Command command) {
+    /**
+     * Executes a change of proxies, routes or rate limits.
+     *
+     * @param names the addresses of the command's host names, which have been sent to the engine
+     */
+    protected void submit(Event.NamesResolved names, Event.Command command) {
+        commands.carryOut(command);
+    }
+
+    /** Returns the configuration that a command would produce, without changing anything. */
+    protected Desired outcome(Event.NamesResolved names, Event.Command command) {
         return StateFold.fold(StateFold.fold(engine.state(), names, engine.now()), command, engine.now())
                 .desired()
                 .orElseThrow();
@@ -148,17 +147,17 @@ public final class EngineOperations implements Operations {
 
     @Override
     public Health health() {
-        return new EngineHealth(commands, probes);
+        return new EngineHealth(engine, commands, probes);
     }
 
     @Override
     public Drains drains() {
-        return new EngineDrains(commands);
+        return new EngineDrains(engine, commands);
     }
 
     @Override
     public Circuits circuits() {
-        return new EngineCircuits(commands);
+        return new EngineCircuits(engine, commands);
     }
 
     @Override

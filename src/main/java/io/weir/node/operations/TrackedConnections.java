@@ -14,6 +14,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 
 /**
  * The connections in the flow table. Silent flows that are not open are neither shown nor counted, but they end
@@ -80,15 +81,11 @@ public final class TrackedConnections implements Connections {
         return ended[0];
     }
 
-    private interface Visitor {
-        void visit(Entry entry, boolean silent);
-    }
-
-    private void each(ConnectionFilter filter, Visitor visitor) {
+    private void each(ConnectionFilter filter, BiConsumer<Entry, Boolean> visitor) {
         flows.walk(tracked -> {
             Entry entry = new Entry(tracked.flow(), names.proxy(tracked.proxy()), names.target(tracked.target()));
             if (filter.matches(entry)) {
-                visitor.visit(entry, tracked.silent());
+                visitor.accept(entry, tracked.silent());
             }
             return true;
         });

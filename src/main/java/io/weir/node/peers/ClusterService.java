@@ -10,6 +10,7 @@ import io.weir.cluster.link.Keyring;
 import io.weir.cluster.link.LinkSecurity;
 import io.weir.dataplane.KernelDataplane;
 import io.weir.dataplane.flows.ShadowTable;
+import io.weir.engine.Scheduler;
 import io.weir.engine.Snapshot;
 import io.weir.engine.loop.Engine;
 import io.weir.flow.DisabledReplication;
@@ -17,7 +18,6 @@ import io.weir.flow.ReplicationStatus;
 import io.weir.flow.ReplicationThread;
 import io.weir.model.Change;
 import io.weir.model.Cluster;
-import io.weir.model.Endpoint;
 import io.weir.model.NodeId;
 import io.weir.model.Plural;
 import io.weir.model.Settings;
@@ -43,8 +43,6 @@ import java.util.stream.Collectors;
 /** This node's part in the cluster, if one is configured: membership, shared facts and replicated flows. */
 public final class ClusterService implements AutoCloseable {
 
-    private static final Duration LOOK = Duration.ofSeconds(1);
-
     private final Membership membership;
     private final SharedFacts facts;
     private volatile Cluster settings;
@@ -57,7 +55,8 @@ public final class ClusterService implements AutoCloseable {
     private volatile Keyring keys;
     private volatile BooleanSupplier isOut = () -> true;
     private final InitialSync initialSync;
-    private Optional<Thread> configurationWatch = Optional.empty();
+    private final Scheduler scheduler = new Scheduler();
+    private Snapshot seen = Snapshot.NONE;
     private volatile Supplier<Optional<String>> revisions = Optional::empty;
 
     private final OrphanWait orphans = new OrphanWait(this::askForOrphans);
@@ -244,28 +243,16 @@ public final class ClusterService implements AutoCloseable {
     public void start(Engine engine, TargetProbes probes) {
         facts.start(membership, engine, probes);
         probes.shareChecks(facts::checks);
-        configurationWatch = flows.map(replication ->
-                Thread.ofVirtual().name("weir-clustering").start(() -> watchConfiguration(engine, replication)));
+        flows.ifPresent(replication -> scheduler.loop("clustering", () -> awaitConfiguration(engine, replication)));
         membership.start();
     }
 
     /** After a change of the configuration, requests flows of peers again whose target or proxy was unknown. */
-    private void watchConfiguration(Engine engine, ReplicationThread replication) {
-        Snapshot snapshot = engine.snapshot();
-        Map<Integer, Endpoint> targets = Map.of();
-        Map<Integer, String> proxies = Map.of();
-        try {
-            while (!engine.isClosed()) {
-                if (!snapshot.targets().equals(targets)
-                        || !snapshot.proxyNames().equals(proxies)) {
-                    targets = snapshot.targets();
-                    proxies = snapshot.proxyNames();
-                    replication.configured();
-                }
-                snapshot = engine.awaitAfter(snapshot.generation(), LOOK);
-            }
-        } catch (InterruptedException closing) {
-            Thread.currentThread().interrupt();
+    private void awaitConfiguration(Engine engine, ReplicationThread replication) throws InterruptedException {
+        Snapshot before = seen;
+        seen = engine.awaitAfter(before.generation(), Duration.ofSeconds(1));
+        if (!seen.targets().equals(before.targets()) || !seen.proxyNames().equals(before.proxyNames())) {
+            replication.configured();
         }
     }
 
@@ -336,7 +323,7 @@ public final class ClusterService implements AutoCloseable {
     @Override
     public void close() {
         if (closed.compareAndSet(false, true)) {
-            configurationWatch.ifPresent(Thread::interrupt);
+            scheduler.close();
             facts.close();
             membership.close();
         }

@@ -2,18 +2,41 @@ package io.weir.node.peers;
 
 import io.weir.cluster.Membership;
 import io.weir.cluster.MembershipEvent;
+import io.weir.dataplane.KernelDataplane;
 import io.weir.engine.Notice.MemberChange;
 import io.weir.engine.Notice.MemberNotice;
 import io.weir.engine.Scheduler;
+import io.weir.model.NodeId;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 
-/** Turns membership events into notices for subscribers of the API. */
+/** Reacts to membership events: divides the source ports, and notifies subscribers of the API. */
 public final class MembershipNotifier {
 
     private MembershipNotifier() {}
 
-    public static void start(Scheduler scheduler, Membership membership, Consumer<MemberNotice> listener) {
-        scheduler.consume("members", membership.subscribe(1024), event -> listener.accept(notice(event)));
+    public static void start(
+            Scheduler scheduler, Membership membership, KernelDataplane dataplane, Consumer<MemberNotice> listener) {
+        scheduler.consume("members", membership.subscribe(1024), event -> {
+            MemberNotice notice = notice(event);
+            if (notice.change() == MemberChange.JOIN || notice.change() == MemberChange.RESTART) {
+                divideSourcePorts(membership, notice.node(), dataplane);
+            }
+            listener.accept(notice);
+        });
+    }
+
+    /**
+     * Gives each node its own share of the source ports, in the order of the node IDs. After a failover, a node then
+     * cannot reuse a port that its peer has just allocated, even if that connection was not replicated yet. The shares do
+     * not change when a node leaves, because the targets still have connections from that node's ports.
+     */
+    private static void divideSourcePorts(Membership membership, NodeId joined, KernelDataplane dataplane) {
+        SortedSet<NodeId> nodes = new TreeSet<>(membership.present());
+        nodes.add(membership.self());
+        nodes.add(joined);
+        dataplane.shareSourcePorts(nodes.headSet(membership.self()).size(), nodes.size());
     }
 
     static MemberNotice notice(MembershipEvent event) {

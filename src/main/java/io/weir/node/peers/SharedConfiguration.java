@@ -18,6 +18,7 @@ import io.weir.model.Outage;
 import io.weir.model.Outage.Kind;
 import io.weir.model.Settings;
 import io.weir.node.operations.EngineOperations;
+import io.weir.node.problems.OutageWatch;
 import io.weir.stats.DataPathCounts;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -28,7 +29,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Connects the revisions and the comparison of configurations to a node and its peers. */
 public final class SharedConfiguration implements AutoCloseable {
@@ -129,49 +129,42 @@ public final class SharedConfiguration implements AutoCloseable {
         return found;
     }
 
-    /** What is wrong at present, of one kind. */
-    public List<Outage> outages(Kind kind) {
-        Stream<Agreement.View> view = revisions.stream().map(RevisionService::view);
-        return (switch (kind) {
-                    case CONFIG_DIFFERS ->
-                        comparison.stream()
-                                .flatMap(Comparison::differing)
-                                .map(
-                                        peer -> new Outage(
-                                                kind,
-                                                peer.name(),
-                                                membership.orElseThrow().nameOf(peer)
-                                                        + " serves something else than this node, so a failover would change the service: 'weir cluster diff' says where"));
-                    case REVISION_REFUSED ->
-                        view.flatMap(seen -> seen.refusal().stream())
-                                .map(refusal -> new Outage(
-                                        kind,
-                                        "",
-                                        "this node goes on with an earlier revision, because it cannot take "
-                                                + refusal.text()));
-                    case REVISION_FORK ->
-                        view.filter(seen -> !seen.isCatchingUp())
-                                .map(seen -> seen.history().lost())
-                                .filter(lost -> !lost.isEmpty())
-                                .map(lost -> new Outage(
-                                        kind,
-                                        "",
-                                        "nodes were changed while they were apart, and what "
-                                                + lost.getFirst().origin().node() + " had is not in force ("
-                                                + lost.getFirst().id()
-                                                + "): see 'weir history', then 'weir confirm' or 'weir rollback'"));
-                    case REVISION_UNCONFIRMED ->
-                        view.filter(seen ->
-                                        !seen.isCatchingUp() && seen.deadline().isPresent())
-                                .flatMap(_ -> revisions.flatMap(RevisionService::secondsLeft).stream())
-                                .map(seconds -> new Outage(
-                                        kind,
-                                        "",
-                                        "the newest revision takes itself back in " + seconds
-                                                + " s, unless 'weir confirm' follows"));
-                    default -> Stream.<Outage>empty();
-                })
-                .toList();
+    /** Registers the problems of the configuration and of revisions. */
+    public void addOutages(OutageWatch watch) {
+        comparison.ifPresent(peers -> watch.add(
+                Kind.CONFIG_DIFFERS, () -> peers.differing().map(this::differs).toList()));
+        revisions.ifPresent(service -> watch.addSingle(Kind.REVISION_REFUSED, () -> refusal(service.view()))
+                .addSingle(Kind.REVISION_FORK, () -> fork(service.view()))
+                .addSingle(Kind.REVISION_UNCONFIRMED, () -> unconfirmed(service)));
+    }
+
+    private Outage differs(NodeId peer) {
+        return new Outage(
+                Kind.CONFIG_DIFFERS,
+                peer.name(),
+                membership.orElseThrow().nameOf(peer)
+                        + " serves something else than this node, so a failover would change the service: 'weir cluster diff' says where");
+    }
+
+    private static Optional<String> refusal(Agreement.View view) {
+        return view.refusal()
+                .map(refusal -> "this node goes on with an earlier revision, because it cannot take " + refusal.text());
+    }
+
+    private static Optional<String> fork(Agreement.View view) {
+        return view.history().lost().stream()
+                .findFirst()
+                .filter(_ -> !view.isCatchingUp())
+                .map(lost -> "nodes were changed while they were apart, and what "
+                        + lost.origin().node() + " had is not in force (" + lost.id()
+                        + "): see 'weir history', then 'weir confirm' or 'weir rollback'");
+    }
+
+    private static Optional<String> unconfirmed(RevisionService service) {
+        return service.secondsLeft()
+                .filter(_ -> !service.view().isCatchingUp())
+                .map(seconds ->
+                        "the newest revision takes itself back in " + seconds + " s, unless 'weir confirm' follows");
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.weir.node.vip;
 
+import io.weir.engine.Notice.VipNotice;
 import io.weir.policy.Transition;
 import io.weir.policy.VipRole;
 import io.weir.policy.VipRole.Told;
@@ -29,9 +30,6 @@ final class VipRoles {
     private volatile SortedMap<String, VipRole> roles = Collections.emptySortedMap();
     private volatile long refused;
 
-    /** @param why the previous role */
-    record Change(String instance, VipRole role, String why) {}
-
     Map<String, VipRole> all() {
         return roles;
     }
@@ -50,7 +48,7 @@ final class VipRoles {
      * Reads one line. Empty if no role changes. Lines of sync groups are ignored, because keepalived reports their
      * instances, too.
      */
-    Optional<Change> accept(String line, long now) {
+    Optional<VipNotice> accept(String line, long now) {
         Matcher words = LINE.matcher(line);
         Optional<Told> reported = words.matches() ? Told.of(words.group(3)) : Optional.empty();
         if (reported.isEmpty()) {
@@ -60,7 +58,7 @@ final class VipRoles {
         return words.group(1).equals("GROUP") ? Optional.empty() : reported(words.group(2), reported.get(), now);
     }
 
-    Optional<Change> reported(String instance, Told reported, long now) {
+    Optional<VipNotice> reported(String instance, Told reported, long now) {
         VipRole before = roles.get(instance);
         if (before == null) {
             if (roles.size() == INSTANCES) {
@@ -75,11 +73,11 @@ final class VipRoles {
                 : Optional.empty();
     }
 
-    private Change put(String instance, VipRole role, String why) {
+    private VipNotice put(String instance, VipRole role, String why) {
         SortedMap<String, VipRole> changed = new TreeMap<>(roles);
         changed.put(instance, role);
         roles = Collections.unmodifiableSortedMap(changed);
-        return new Change(instance, role, why);
+        return new VipNotice(instance, role, why);
     }
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // one thread takes lines

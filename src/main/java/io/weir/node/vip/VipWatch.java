@@ -1,5 +1,6 @@
 package io.weir.node.vip;
 
+import io.weir.engine.Notice.VipNotice;
 import io.weir.linux.files.LineFile;
 import io.weir.policy.VipRole;
 import io.weir.policy.VipRole.Told;
@@ -7,6 +8,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,7 +25,7 @@ public final class VipWatch implements AutoCloseable {
 
     private final VipRoles roles = new VipRoles();
     private final RoleRecord record;
-    private final Listener listener;
+    private final Consumer<VipNotice> listener;
     private final Inference inference;
     private volatile Optional<NotifyFifo> fifo = Optional.empty();
     private Optional<Path> path = Optional.empty();
@@ -40,15 +42,8 @@ public final class VipWatch implements AutoCloseable {
         Optional<Map<String, Told>> roles(Path fifo);
     }
 
-    /** Gets each change of a role. */
-    public interface Listener {
-
-        /** @param why the previous role; empty if none was known */
-        void changed(String instance, VipRole role, String why);
-    }
-
     /** @param record the file that stores the roles */
-    public VipWatch(LineFile record, Inference inference, Listener listener) {
+    public VipWatch(LineFile record, Inference inference, Consumer<VipNotice> listener) {
         this.inference = inference;
         this.record = new RoleRecord(record);
         this.listener = listener;
@@ -98,21 +93,17 @@ public final class VipWatch implements AutoCloseable {
                 Map<String, Told> inferred = new TreeMap<>(found.orElse(Map.of()));
                 roles.all().keySet().forEach(instance -> inferred.putIfAbsent(instance, Told.STOP));
                 inferred.forEach((instance, role) -> roles.reported(instance, role, System.currentTimeMillis())
-                        .ifPresent(this::announce));
+                        .ifPresent(listener));
             } catch (RuntimeException failed) { // such as too many open files
                 LOG.debug("cannot infer the VRRP roles; the next attempt follows in a second", failed);
             }
         }
     }
 
-    private void announce(VipRoles.Change change) {
-        listener.changed(change.instance(), change.role(), change.why());
-    }
-
     private void onLine(String line) {
         long before = roles.refused();
         synchronized (roles) {
-            Optional<VipRoles.Change> change = roles.accept(line, System.currentTimeMillis());
+            Optional<VipNotice> change = roles.accept(line, System.currentTimeMillis());
             boolean isFirst = !isReported && roles.refused() == before;
             if (isFirst) {
                 isReported = true;
@@ -120,7 +111,7 @@ public final class VipWatch implements AutoCloseable {
             if (isFirst || change.isPresent()) {
                 record.write(roles.all());
             }
-            change.ifPresent(this::announce);
+            change.ifPresent(listener);
         }
         if (before == 0 && roles.refused() == 1) { // log only the first: many may follow
             LOG.warn(

@@ -120,11 +120,10 @@ class VipWatchTest {
     void what_keepalived_says_while_the_node_stops_is_not_lost() throws Exception {
         CountDownLatch first = new CountDownLatch(1);
         CompletableFuture<Void> closing = new CompletableFuture<>();
-        VipWatch stopping = new VipWatch(
-                RuntimeFile.ROLES.at(directory.resolve("record")), _ -> inferred, (instance, role, why) -> {
-                    first.countDown();
-                    closing.join();
-                });
+        VipWatch stopping = new VipWatch(RuntimeFile.ROLES.at(directory.resolve("record")), _ -> inferred, _ -> {
+            first.countDown();
+            closing.join();
+        });
         try (FileChannel keepalived = keepalived()) {
             stopping.listen(Optional.of(fifo));
             say(keepalived, "INSTANCE \"clients\" MASTER 100\nINSTANCE \"backends\" MASTER 100");
@@ -187,7 +186,7 @@ class VipWatchTest {
         VipWatch watch = new VipWatch(
                 RuntimeFile.ROLES.at(directory.resolve("record")),
                 _ -> inferred,
-                (instance, role, why) -> told.add(instance + " " + role.word() + " " + why));
+                notice -> told.add(notice.instance() + " " + notice.role().word() + " " + notice.why()));
         watch.listen(Optional.of(fifo));
         return watch;
     }

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node;
+
+import io.weir.engine.facts.Event;
+import io.weir.model.Desired;
+import io.weir.model.Settings;
+import io.weir.node.operations.EngineOperations;
+import io.weir.node.peers.RevisionService;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * The operations that the Java API and the admin API call. With {@code :revisions true}, a change of the configuration
+ * becomes a revision for all nodes instead of going straight to the local engine.
+ */
+final class NodeOperations extends EngineOperations {
+
+    private final Optional<RevisionService> revisions;
+    private final Consumer<Settings> applySettings;
+
+    /** @param applySettings applies the settings that the engine does not handle */
+    NodeOperations(EngineOperations local, Optional<RevisionService> revisions, Consumer<Settings> applySettings) {
+        super(local);
+        this.revisions = revisions;
+        this.applySettings = applySettings;
+    }
+
+    @Override
+    public void apply(Desired desired) {
+        revisions.ifPresentOrElse(service -> revise(service, desired), () -> super.apply(desired));
+        applySettings.accept(desired.settings());
+    }
+
+    @Override
+    public void replace(Desired desired) {
+        revisions.ifPresentOrElse(service -> revise(service, desired), () -> super.replace(desired));
+        applySettings.accept(desired.settings());
+    }
+
+    private void revise(RevisionService service, Desired desired) {
+        service.change(_ -> trial(desired));
+        if (!status().settings().equals(Optional.of(desired.settings()))) {
+            service.replaceOwn(desired);
+        }
+    }
+
+    /** Applies only the node-specific settings of a reloaded file. Requires revisions. */
+    void replaceOwn(Desired desired) {
+        revisions.orElseThrow().replaceOwn(desired);
+        applySettings.accept(desired.settings());
+    }
+
+    @Override
+    protected void submit(Event.NamesResolved names, Event.Command command) {
+        revisions.ifPresentOrElse(
+                service -> service.change(_ -> outcome(names, command)), () -> super.submit(names, command));
+    }
+}
