@@ -1,6 +1,7 @@
 package io.weir.linux;
 
 import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
@@ -13,15 +14,21 @@ public final class Libc {
 
     public static final int PROT_READ = 1;
     public static final int PROT_WRITE = 2;
+    public static final int AF_INET = 2;
+    public static final int AF_INET6 = 10;
+    public static final int SOCK_DGRAM_CLOEXEC = 0x80002;
+    public static final int SOCK_RAW_CLOEXEC = 0x80003;
+    public static final int SOL_SOCKET = 1;
+    public static final int MSG_DONTWAIT = 0x40;
 
     private static final int MAP_SHARED = 1;
     private static final int MAP_PRIVATE_ANONYMOUS = 0x22;
     private static final int F_DUPFD_CLOEXEC = 1030;
     private static final int O_RDONLY_CLOEXEC = 0x80000;
     private static final int SC_PAGESIZE = 30;
-    private static final int AF_INET = 2;
-    private static final int SOCK_DGRAM_CLOEXEC = 0x80002;
-    private static final int SOL_SOCKET = 1;
+    private static final int SIGHUP = 1;
+    private static final int TIMEX_BYTES = 208;
+    private static final int TIME_ERROR = 5;
     private static final int SO_NETNS_COOKIE = 71;
 
     private static final NativeFunction CLOSE = NativeFunction.libc("close", JAVA_INT, JAVA_INT);
@@ -36,6 +43,12 @@ public final class Libc {
     private static final NativeFunction SOCKET_OPTION =
             NativeFunction.libc("getsockopt", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, ADDRESS);
     private static final NativeFunction STATFS = NativeFunction.libc("statfs", JAVA_INT, ADDRESS, ADDRESS);
+
+    private static final NativeFunction BIND = NativeFunction.libc("bind", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
+    private static final NativeFunction SEND =
+            NativeFunction.libc("sendto", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT);
+    private static final NativeFunction KILL = NativeFunction.libc("kill", JAVA_INT, JAVA_INT, JAVA_INT);
+    private static final NativeFunction ADJTIMEX = NativeFunction.libc("adjtimex", JAVA_INT, ADDRESS);
 
     private Libc() {}
 
@@ -93,19 +106,17 @@ public final class Libc {
 
     /** The cookie of the calling thread's network namespace (SO_NETNS_COOKIE, kernel 5.14 or newer). */
     public static long networkNamespaceCookie() {
-        int descriptor = (int) SOCKET.checkErrno("opening a socket", AF_INET, SOCK_DGRAM_CLOEXEC, 0);
-        try (Arena arena = Arena.ofConfined()) {
+        try (Descriptor socket = socket("opening a socket", AF_INET, SOCK_DGRAM_CLOEXEC, 0);
+                Arena arena = Arena.ofConfined()) {
             MemorySegment cookie = arena.allocate(JAVA_LONG);
             SOCKET_OPTION.checkErrno(
                     "asking for the network namespace",
-                    descriptor,
+                    socket.number(),
                     SOL_SOCKET,
                     SO_NETNS_COOKIE,
                     cookie,
                     arena.allocateFrom(JAVA_INT, Long.BYTES));
             return cookie.get(JAVA_LONG, 0);
-        } finally {
-            close(descriptor);
         }
     }
 
@@ -120,5 +131,38 @@ public final class Libc {
 
     public static Descriptor socket(String operation, int family, int type, int protocol) {
         return new Descriptor((int) SOCKET.checkErrno(operation, family, type, protocol));
+    }
+
+    /** Returns the family of an address of 4 or 16 bytes. */
+    public static int family(byte[] address) {
+        return address.length == 4 ? AF_INET : AF_INET6;
+    }
+
+    /** @param address a struct sockaddr */
+    public static void bind(String operation, Descriptor socket, byte[] address) {
+        try (Arena arena = Arena.ofConfined()) {
+            BIND.checkErrno(operation, socket.number(), arena.allocateFrom(JAVA_BYTE, address), address.length);
+        }
+    }
+
+    /** @param to a struct sockaddr; empty for the socket's default destination */
+    public static void send(String operation, Descriptor socket, byte[] data, int flags, byte[] to) {
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment address = to.length == 0 ? MemorySegment.NULL : arena.allocateFrom(JAVA_BYTE, to);
+            MemorySegment bytes = arena.allocateFrom(JAVA_BYTE, data);
+            SEND.checkErrno(operation, socket.number(), bytes, bytes.byteSize(), flags, address, to.length);
+        }
+    }
+
+    /** @throws KernelException if the process does not exist, or this user may not signal it */
+    public static void hangUp(long process) {
+        KILL.checkErrno("sending SIGHUP to process " + process, (int) process, SIGHUP);
+    }
+
+    /** Whether a time service synchronizes the wall clock. A zeroed struct timex changes nothing (adjtimex(2)). */
+    public static boolean isClockSynchronised() {
+        try (Arena arena = Arena.ofConfined()) {
+            return (int) ADJTIMEX.checkErrno("reading the clock's state", arena.allocate(TIMEX_BYTES, 8)) != TIME_ERROR;
+        }
     }
 }

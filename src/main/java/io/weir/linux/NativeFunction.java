@@ -15,6 +15,7 @@ import java.lang.foreign.SymbolLookup;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 import java.util.List;
+import java.util.Set;
 
 /**
  * A function of a C library. A call takes about a microsecond, because the arguments are boxed. This is enough for
@@ -65,16 +66,6 @@ public final class NativeFunction {
         return new NativeFunction(Libbpf.SYMBOLS, name, ADDRESS, arguments);
     }
 
-    /** A libbpf function without a result, for {@link #run}. */
-    public static NativeFunction libbpfVoid(String name, MemoryLayout... arguments) {
-        return libbpfInt(name, arguments);
-    }
-
-    /** A libc function without a result, for {@link #run}. */
-    public static NativeFunction libcVoid(String name, MemoryLayout... arguments) {
-        return libc(name, JAVA_INT, arguments);
-    }
-
     /** A libc function that returns -1 and sets errno when it fails. */
     public static NativeFunction libc(String name, MemoryLayout result, MemoryLayout... arguments) {
         return new NativeFunction(LINKER.defaultLookup(), name, result, arguments);
@@ -101,10 +92,15 @@ public final class NativeFunction {
 
     /** Calls a libbpf function and throws a {@link KernelException} if it fails. */
     public int check(String operation, Object... arguments) {
+        return checkExcept(Set.of(), operation, arguments);
+    }
+
+    /** Like {@link #check}, but returns -errno for the expected errors. */
+    public int checkExcept(Set<Integer> expected, String operation, Object... arguments) {
         Libbpf.Log log = Libbpf.Log.start();
         int result = call(arguments);
         String messages = log.stop();
-        if (result < 0) {
+        if (result < 0 && !expected.contains(-result)) {
             throw new KernelException(operation, result, messages);
         }
         return result;

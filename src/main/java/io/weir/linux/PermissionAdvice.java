@@ -31,6 +31,11 @@ public final class PermissionAdvice {
         return advice().equals(REFUSED);
     }
 
+    /** Whether the calling thread may open BPF maps, as root may. */
+    public static boolean mayReadMaps() {
+        return (effective(KernelFile.lines("/proc/thread-self/status")) & (SYS_ADMIN | BPF)) != 0;
+    }
+
     static String advice() {
         try {
             return advice(
@@ -46,14 +51,18 @@ public final class PermissionAdvice {
      * @param users target of the link /proc/PID/ns/user
      */
     static String advice(List<String> status, String users) {
-        long held = status.stream()
+        long held = effective(status);
+        // CAP_SYS_ADMIN includes CAP_BPF and CAP_PERFMON, which are newer.
+        boolean all = has(held, NET_ADMIN) && (has(held, SYS_ADMIN) || has(held, BPF | PERFMON));
+        return all && users.equals(HOST) ? REFUSED : MISSING;
+    }
+
+    private static long effective(List<String> status) {
+        return status.stream()
                 .filter(line -> line.startsWith("CapEff:"))
                 .mapToLong(line -> Long.parseUnsignedLong(line.substring(7).strip(), 16))
                 .findFirst()
                 .orElse(0);
-        // CAP_SYS_ADMIN includes CAP_BPF and CAP_PERFMON, which are newer.
-        boolean all = has(held, NET_ADMIN) && (has(held, SYS_ADMIN) || has(held, BPF | PERFMON));
-        return all && users.equals(HOST) ? REFUSED : MISSING;
     }
 
     private static boolean has(long held, long wanted) {

@@ -13,6 +13,7 @@ import io.weir.model.Desired;
 import io.weir.model.Plural;
 import io.weir.model.Settings.XdpMode;
 import io.weir.node.host.Finding;
+import io.weir.node.host.HostObstacles;
 import io.weir.node.host.PinLock;
 import io.weir.stats.DataPathCounts.Table;
 import java.nio.file.Path;
@@ -25,7 +26,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** The pinned data path: where it is attached, to which drivers, and what it has run into. */
@@ -41,8 +41,7 @@ public final class DataPathChecks {
 
     private DataPathChecks() {}
 
-    /** @param obstacles the settings of this host that stop the traffic of a data path on these interfaces */
-    public static List<Finding> examine(Desired desired, Function<Set<String>, List<String>> obstacles) {
+    public static List<Finding> examine(Desired desired) {
         Path pinPath = desired.settings().pinPath();
         try (PinnedDataplane pinned = PinnedDataplane.open(pinPath).orElse(null)) {
             Map<String, XdpMode> modes = new LinkedHashMap<>();
@@ -58,7 +57,7 @@ public final class DataPathChecks {
                                 "no data path is attached: start weir (systemctl start weir); if it ends again, 'journalctl -u weir' says why"));
             }
             findings.addAll(interfaces(desired, modes));
-            obstacles.apply(modes.keySet()).forEach(line -> findings.add(problem(line)));
+            findings.addAll(Finding.problems(HostObstacles.of(desired, modes.keySet())));
             findings.addAll(counts(
                     Objects.requireNonNull(pinned.counters().tables().get("flows")),
                     pinned.counters().packetsByReason()));
@@ -137,9 +136,8 @@ public final class DataPathChecks {
     /** @param flows with two entries for each connection */
     static List<Finding> counts(Table flows, Map<Reason, Long> verdicts) {
         List<Finding> findings = new ArrayList<>();
-        findings.add(
-                new Limit("places for connections", flows.entries() / 2, flows.capacity() / 2, "raise :max-connections")
-                        .finding());
+        findings.add(KernelChecks.limit(
+                "places for connections", flows.entries() / 2, flows.capacity() / 2, "raise :max-connections"));
         verdicts.forEach((reason, packets) -> {
             if (REMEDIES.containsKey(reason)) {
                 findings.add(warning(Plural.of(packets, "packet was", "packets were") + " counted as " + reason.text()

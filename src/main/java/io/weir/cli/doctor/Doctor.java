@@ -8,15 +8,14 @@ import io.weir.cli.CommandFailure;
 import io.weir.cli.Configuration;
 import io.weir.config.setup.Network;
 import io.weir.dataplane.TrialLoad;
-import io.weir.linux.KernelClock;
+import io.weir.linux.Libc;
+import io.weir.linux.PermissionAdvice;
 import io.weir.model.Desired;
 import io.weir.node.host.Finding;
 import io.weir.node.host.HostListeners;
-import io.weir.node.host.HostObstacles;
 import io.weir.node.host.PinLock;
 import io.weir.node.host.RuntimeFile;
 import io.weir.node.host.StandbyFile;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -30,16 +29,13 @@ import java.util.function.Supplier;
  */
 public final class Doctor {
 
-    private static final int CAP_SYS_ADMIN = 21;
-    private static final int CAP_BPF = 39;
-
     private final KernelChecks kernel = new KernelChecks(Path.of("/"));
     private final Network network;
     private final boolean seesAll;
     private final List<Finding> findings = new ArrayList<>();
 
     public Doctor(Network network) {
-        this(network, seesAll());
+        this(network, PermissionAdvice.mayReadMaps());
     }
 
     /** @param seesAll whether this user may read the data path, and look at processes of others */
@@ -79,25 +75,15 @@ public final class Doctor {
         look(what, () -> findings.addAll(part.get()));
     }
 
-    /** Whether the process has a capability that reading the data path takes (capabilities(7)), as root has. */
-    private static boolean seesAll() {
-        return content("/proc/self/status")
-                .lines()
-                .filter(line -> line.startsWith("CapEff:"))
-                .map(line -> Long.parseUnsignedLong(
-                        line.substring("CapEff:".length()).strip(), 16))
-                .anyMatch(set -> (set & (1L << CAP_SYS_ADMIN | 1L << CAP_BPF)) != 0);
-    }
-
     private Optional<Configuration> configuration(Supplier<Configuration> load) {
         try {
             Configuration configuration = load.get();
             configuration.requireUsableFiles();
-            configuration.refusals().forEach(line -> findings.add(problem(line)));
-            configuration.warnings().forEach(line -> findings.add(warning(line)));
+            findings.addAll(Finding.problems(configuration.refusals()));
+            findings.addAll(Finding.warnings(configuration.warnings()));
             return Optional.of(configuration);
         } catch (CommandFailure wrong) {
-            wrong.problems().forEach(line -> findings.add(problem(line)));
+            findings.addAll(Finding.problems(wrong.problems()));
             return Optional.empty();
         }
     }
@@ -112,9 +98,7 @@ public final class Doctor {
         VipChecks vips = new VipChecks(desired, network.addresses());
         if (seesAll) {
             look("the programs", () -> programs(HostRequirements.programs(desired)));
-            check(
-                    "the data path",
-                    () -> DataPathChecks.examine(desired, attached -> HostObstacles.of(desired, attached)));
+            check("the data path", () -> DataPathChecks.examine(desired));
             check("the service", () -> new ServiceChecks().examine(file, desired.settings()));
             check("keepalived", () -> vips.keepalived(Vrrp.of(desired)));
         }
@@ -127,10 +111,8 @@ public final class Doctor {
             findings.add(warning(StandbyFile.REASON));
         }
         if (node(desired).isPresent()) {
-            RuntimeFile.CONFIG_PROBLEMS
-                    .of(desired.settings().pinPath())
-                    .lines()
-                    .forEach(line -> findings.add(problem(line)));
+            findings.addAll(Finding.problems(
+                    RuntimeFile.CONFIG_PROBLEMS.of(desired.settings().pinPath()).lines()));
         }
         check("backends", backends::answers);
         if (seesAll) {
@@ -140,13 +122,13 @@ public final class Doctor {
         check("limits", () -> kernel.limits(node(desired)));
         if (desired.settings().control().cluster().enabled()) {
             look("peers", () -> peers(desired));
-            check("the clock", () -> List.of(KernelChecks.clock(KernelClock.isSynchronised())));
+            check("the clock", () -> List.of(KernelChecks.clock(Libc.isClockSynchronised())));
         }
     }
 
     private void programs(TrialLoad trial) {
-        trial.stoppers().forEach(line -> findings.add(problem(line)));
-        trial.losses().forEach(line -> findings.add(problem(line)));
+        findings.addAll(Finding.problems(trial.stoppers()));
+        findings.addAll(Finding.problems(trial.losses()));
     }
 
     private void host(Desired desired) {
@@ -154,11 +136,9 @@ public final class Doctor {
         boolean hidesKeys = !seesAll
                 && ServiceChecks.keyFiles(desired.settings().control())
                         .anyMatch(file -> !Files.isReadable(file) && !Files.notExists(file));
-        List<String> missing =
-                hidesKeys ? HostRequirements.missingExceptKeys(desired) : HostRequirements.missing(desired);
-        List<String> exposures = HostObstacles.exposures(desired);
-        missing.forEach(line -> findings.add(exposures.contains(line) ? warning(line) : problem(line)));
-        if (exposures.containsAll(missing) && seesAll) {
+        List<Finding> found = HostRequirements.examine(desired, !hidesKeys);
+        findings.addAll(found);
+        if (seesAll && found.stream().noneMatch(finding -> finding.level() == Finding.Level.PROBLEM)) {
             findings.add(good("interfaces and key files are there, and the firewall lets the services work"));
         }
     }
@@ -174,14 +154,6 @@ public final class Doctor {
         findings.addAll(peers.peers());
         if (node(desired).isPresent()) {
             findings.addAll(peers.ownNode());
-        }
-    }
-
-    private static String content(String file) {
-        try {
-            return Files.readString(Path.of(file)).strip();
-        } catch (IOException absent) {
-            return "";
         }
     }
 }

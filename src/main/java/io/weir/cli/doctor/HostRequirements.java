@@ -9,13 +9,13 @@ import io.weir.linux.bpf.Pins;
 import io.weir.linux.files.OwnFiles;
 import io.weir.linux.files.UntrustedFileException;
 import io.weir.linux.net.NetworkInterfaces;
-import io.weir.model.AccessLog;
 import io.weir.model.AdminApi;
 import io.weir.model.Cluster;
 import io.weir.model.ControlPlane;
 import io.weir.model.Desired;
 import io.weir.model.Settings;
 import io.weir.model.UnusableFileException;
+import io.weir.node.host.Finding;
 import io.weir.node.host.HostListeners;
 import io.weir.node.host.HostObstacles;
 import io.weir.node.host.ListeningAddress;
@@ -39,13 +39,10 @@ public final class HostRequirements {
 
     /** What is missing on this host, or cannot be read by this user, one line each. */
     public static List<String> missing(Desired desired) {
-        return Stream.concat(
-                        missingExceptKeys(desired).stream(),
-                        refusedKeys(desired.settings().control()).stream())
-                .toList();
+        return examine(desired, true).stream().map(Finding::text).toList();
     }
 
-    static List<String> missingExceptKeys(Desired desired) {
+    static List<Finding> examine(Desired desired, boolean checksKeys) {
         Settings settings = desired.settings();
         List<String> missing = new ArrayList<>();
         Stream.concat(
@@ -57,8 +54,12 @@ public final class HostRequirements {
                 .forEach(missing::add);
         missing.addAll(places(settings));
         missing.addAll(replaceable(settings));
-        missing.addAll(HostObstacles.before(desired));
-        return missing;
+        List<Finding> findings = new ArrayList<>(Finding.problems(missing));
+        findings.addAll(HostObstacles.beforeStart(desired));
+        if (checksKeys) {
+            findings.addAll(Finding.problems(refusedKeys(settings.control())));
+        }
+        return findings;
     }
 
     /** What stops a start on this host, whoever runs it and in whichever directory. */
@@ -116,25 +117,17 @@ public final class HostRequirements {
         return refused;
     }
 
-    /** Why Weir will not write to some of its files: other users could put others in their places. */
+    /** Reports the files that Weir would refuse to write, because other users could replace them. */
     private static List<String> replaceable(Settings settings) {
-        ControlPlane control = settings.control();
         List<String> found = new ArrayList<>();
-        Stream.of(
-                        Optional.of(settings.pinPath()),
-                        Optional.of(control.accessLog())
-                                .filter(AccessLog::enabled)
-                                .map(AccessLog::path),
-                        control.dnsCache(),
-                        control.vrrpNotifyFifo())
-                .flatMap(Optional::stream)
+        Stream.concat(Stream.of(settings.pinPath()), ServiceChecks.writtenFiles(settings.control(), _ -> true))
                 .forEach(file -> {
                     try {
                         OwnFiles.require(file);
-                    } catch (UntrustedFileException theirs) {
-                        found.add(String.valueOf(theirs.getMessage()));
+                    } catch (UntrustedFileException untrusted) {
+                        found.add(String.valueOf(untrusted.getMessage()));
                     } catch (IOException unreadable) {
-                        // Who may not look there may still check a file.
+                        // A user without access to that directory may still check a configuration.
                     }
                 });
         return found;

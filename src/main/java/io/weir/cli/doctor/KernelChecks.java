@@ -5,8 +5,8 @@ import static io.weir.node.host.Finding.problem;
 import static io.weir.node.host.Finding.warning;
 
 import io.weir.dataplane.host.KernelRequirements;
+import io.weir.linux.KernelFile;
 import io.weir.node.host.Finding;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -16,6 +16,8 @@ import java.util.stream.Stream;
 
 /** The kernel's features, its limits and its clock. */
 public final class KernelChecks {
+
+    private static final int WARNING_PERCENT = 90;
 
     private final Path root;
 
@@ -51,7 +53,7 @@ public final class KernelChecks {
 
     /** @param node the process that runs, if one does */
     public List<Finding> limits(Optional<Long> node) {
-        List<Limit> limits = Stream.of(
+        return Stream.of(
                         neighbours("ipv4", "arp_cache"),
                         neighbours("ipv6", "ndisc_cache"),
                         number("proc/sys/net/netfilter/nf_conntrack_count", "(\\d+)", 10)
@@ -63,33 +65,38 @@ public final class KernelChecks {
                         node.flatMap(this::openFiles))
                 .flatMap(Optional::stream)
                 .toList();
-        return limits.stream().map(Limit::finding).toList();
     }
 
-    private Optional<Limit> neighbours(String family, String table) {
+    /** @param what the limited resource, in the plural */
+    static Finding limit(String what, long used, long max, String remedy) {
+        String text = used + " of " + max + " " + what + (used == 1 ? " is" : " are") + " in use";
+        return 100 * used >= WARNING_PERCENT * max ? warning(text + ": " + remedy) : good(text);
+    }
+
+    private Optional<Finding> neighbours(String family, String table) {
         return number("proc/net/stat/" + table, "\n(\\p{XDigit}+)", 16)
                 .flatMap(used -> sysctl(family + " neighbours", used, "net." + family + ".neigh.default.gc_thresh3"));
     }
 
-    private Optional<Limit> sysctl(String what, long used, String name) {
+    private Optional<Finding> sysctl(String what, long used, String name) {
         return number("proc/sys/" + name.replace('.', '/'), "([1-9]\\d*)", 10)
-                .map(most -> new Limit(what, used, most, "sysctl -w " + name + "=" + 2 * Math.max(most, used)));
+                .map(most -> limit(what, used, most, "sysctl -w " + name + "=" + 2 * Math.max(most, used)));
     }
 
-    private Optional<Limit> memory() {
+    private Optional<Finding> memory() {
         return number("proc/meminfo", "MemTotal: *(\\d+)", 10)
                 .flatMap(total -> number("proc/meminfo", "MemAvailable: *(\\d+)", 10)
-                        .map(free -> new Limit(
+                        .map(free -> limit(
                                 "MB of memory",
                                 (total - free) >> 10,
                                 total >> 10,
                                 "add some, or lower :max-connections")));
     }
 
-    private Optional<Limit> openFiles(long pid) {
+    private Optional<Finding> openFiles(long pid) {
         return Optional.ofNullable(root.resolve("proc/" + pid + "/fd").toFile().list())
                 .flatMap(open -> number("proc/" + pid + "/limits", "Max open files *(\\d+)", 10)
-                        .map(most -> new Limit(
+                        .map(most -> limit(
                                 "open files of weir",
                                 open.length,
                                 most,
@@ -106,11 +113,6 @@ public final class KernelChecks {
     }
 
     private String content(String file) {
-        try {
-            // By lines: a sysctl gives its value to the first read alone, and readString begins with one byte.
-            return String.join("\n", Files.readAllLines(root.resolve(file)));
-        } catch (IOException absent) {
-            return "";
-        }
+        return KernelFile.text(root.resolve(file).toString());
     }
 }

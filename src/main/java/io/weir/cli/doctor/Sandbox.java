@@ -1,5 +1,7 @@
 package io.weir.cli.doctor;
 
+import io.weir.linux.KernelFile;
+import io.weir.linux.files.OwnFiles;
 import io.weir.node.host.ListeningAddress;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -58,7 +60,7 @@ final class Sandbox {
                 .or(() -> Optional.of("ProtectSystem").filter(_ -> isReadOnly(real(file))))
                 .map(setting -> "the service cannot write " + file + " (" + setting + " in its unit): choose a place in"
                         + " /var/log/weir or /var/lib/weir, or add ReadWritePaths= with 'systemctl edit weir'")
-                .or(() -> denied(existing(file)));
+                .or(() -> denied(OwnFiles.nearestExisting(file)));
     }
 
     /** Why the service's user may not write to a file or directory that is there. */
@@ -74,7 +76,7 @@ final class Sandbox {
             return Optional.empty();
         }
         String port = address.portKey() + " " + address.port() + " of " + address.section();
-        int unprivileged = lines("/proc/sys/net/ipv4/ip_unprivileged_port_start")
+        int unprivileged = KernelFile.lines("/proc/sys/net/ipv4/ip_unprivileged_port_start").stream()
                 .findFirst()
                 .map(Integer::parseInt)
                 .orElse(0);
@@ -93,19 +95,11 @@ final class Sandbox {
     private static List<String> listeners(int port) {
         String suffix = String.format(Locale.ROOT, ":%04X", port);
         return Stream.of("/proc/net/tcp", "/proc/net/tcp6")
-                .flatMap(Sandbox::lines)
+                .flatMap(table -> KernelFile.lines(table).stream())
                 .map(line -> line.strip().split(" +"))
                 .filter(columns -> columns[1].endsWith(suffix) && columns[3].equals(LISTEN))
                 .map(columns -> columns[7])
                 .toList();
-    }
-
-    private static Stream<String> lines(String file) {
-        try {
-            return Files.readAllLines(Path.of(file)).stream();
-        } catch (IOException absent) {
-            return Stream.of();
-        }
     }
 
     private Path resolve(Path file) {
@@ -171,18 +165,12 @@ final class Sandbox {
 
     /** Without links, as far as it exists. */
     private static Path real(Path file) {
-        Path existing = existing(file);
+        Path existing = OwnFiles.nearestExisting(file);
         try {
             return existing.toRealPath().resolve(existing.relativize(file));
         } catch (IOException unreachable) {
             return file;
         }
-    }
-
-    /** The file, or the nearest directory above it that exists. */
-    private static Path existing(Path file) {
-        Path parent = file.getParent();
-        return parent == null || Files.exists(file) ? file : existing(parent);
     }
 
     /** The kernel is asked as that user, since directories, groups and access lists all have a say. */

@@ -1,12 +1,10 @@
 package io.weir.cli.doctor;
 
 import static io.weir.node.host.Finding.good;
-import static io.weir.node.host.Finding.problem;
 import static io.weir.node.host.Finding.warning;
 
 import io.weir.model.AccessLog;
 import io.weir.model.AdminApi;
-import io.weir.model.Cluster;
 import io.weir.model.ControlPlane;
 import io.weir.model.Settings;
 import io.weir.node.host.Finding;
@@ -20,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Whether systemd's service can start with a configuration, now and at the next boot. It takes root to find out what its user may read. */
@@ -78,13 +77,16 @@ public final class ServiceChecks {
     }
 
     private static Stream<String> unwritable(Sandbox sandbox, ControlPlane control) {
-        return Stream.of(
-                        Optional.of(control.accessLog())
-                                .filter(AccessLog::enabled)
-                                .map(AccessLog::path),
-                        control.dnsCache(),
-                        control.vrrpNotifyFifo().filter(Files::notExists)) // keepalived may have made it
-                .flatMap(file -> file.flatMap(sandbox::unwritable).stream());
+        // keepalived may have created the FIFO.
+        return writtenFiles(control, Files::notExists).flatMap(file -> sandbox.unwritable(file).stream());
+    }
+
+    /** The access log, the DNS cache, and the VRRP notify FIFO if it passes the filter. */
+    static Stream<Path> writtenFiles(ControlPlane control, Predicate<Path> fifoFilter) {
+        Optional<Path> log =
+                Optional.of(control.accessLog()).filter(AccessLog::enabled).map(AccessLog::path);
+        return Stream.of(log, control.dnsCache(), control.vrrpNotifyFifo().filter(fifoFilter))
+                .flatMap(Optional::stream);
     }
 
     private Sandbox sandbox() {
@@ -97,8 +99,7 @@ public final class ServiceChecks {
             return List.of();
         }
         ControlPlane control = settings.control();
-        List<Finding> findings = new ArrayList<>();
-        stoppers(file, settings).forEach(line -> findings.add(problem(line)));
+        List<Finding> findings = new ArrayList<>(Finding.problems(stoppers(file, settings)));
         unwritable(sandbox(), control).forEach(line -> findings.add(warning(line)));
         notAtBoot("weir", "nothing is forwarded").ifPresent(findings::add);
         control.vrrpNotifyFifo()
@@ -124,13 +125,10 @@ public final class ServiceChecks {
     }
 
     /** The keys and certificates that a node reads. */
-    public static Stream<Path> keyFiles(ControlPlane control) {
-        return Stream.of(
-                        Stream.of(control.adminApi()).filter(AdminApi::enabled).flatMap(ServiceChecks::keyFiles),
-                        Stream.of(control.cluster())
-                                .filter(Cluster::enabled)
-                                .flatMap(cluster -> cluster.keyringFile().stream()))
-                .flatMap(files -> files);
+    static Stream<Path> keyFiles(ControlPlane control) {
+        Stream<Path> keyring =
+                control.cluster().keyringFile().filter(_ -> control.cluster().enabled()).stream();
+        return control.adminApi().enabled() ? Stream.concat(keyFiles(control.adminApi()), keyring) : keyring;
     }
 
     private static Stream<Path> keyFiles(AdminApi admin) {

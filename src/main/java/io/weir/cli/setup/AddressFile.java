@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.setup;
 
-import io.weir.cli.CommandFailure;
-import io.weir.cli.ExitCode;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -24,20 +22,11 @@ final class AddressFile {
 
     /** Returns each address as {@code ADDRESS/BITS dev INTERFACE}; none if the file does not exist. */
     static List<String> read(Path file) {
-        try {
-            return !Files.exists(file)
-                    ? List.of()
-                    : Files.readAllLines(file).stream()
-                            .map(LINE::matcher)
-                            .filter(Matcher::matches)
-                            .map(line -> line.group(1))
-                            .toList();
-        } catch (IOException unreadable) {
-            throw new CommandFailure(
-                    ExitCode.FAILED,
-                    "cannot read " + file + ": run the command as root, or remove the file if it is damaged",
-                    unreadable);
-        }
+        return Optional.of(file).filter(Files::exists).flatMap(SetupHost::readLines).orElse(List.of()).stream()
+                .map(LINE::matcher)
+                .filter(Matcher::matches)
+                .map(line -> line.group(1))
+                .toList();
     }
 
     /** A deprecated IPv6 address is not chosen for the host's own connections. */

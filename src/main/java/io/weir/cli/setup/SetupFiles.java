@@ -27,7 +27,6 @@ import java.util.stream.Stream;
 public final class SetupFiles {
 
     private static final int KEY_BYTES = 32;
-    private static final String SERVICE_GROUP = "weir";
 
     private final List<Draft> drafts = new ArrayList<>();
     private final Path etc;
@@ -56,7 +55,7 @@ public final class SetupFiles {
     }
 
     public SetupFiles(Path etc, Setup setup) {
-        this(etc, setup, SERVICE_GROUP);
+        this(etc, setup, SetupHost.SERVICE_GROUP);
     }
 
     public SetupFiles(Path etc, Setup setup, String serviceGroup) {
@@ -69,7 +68,7 @@ public final class SetupFiles {
      * @param setup empty if only Weir's own files can be written
      */
     public SetupFiles(Path etc, String configuration, Optional<Setup> setup, String keys) {
-        this(etc, configuration, setup, Optional.of(keys), SERVICE_GROUP);
+        this(etc, configuration, setup, Optional.of(keys), SetupHost.SERVICE_GROUP);
     }
 
     /**
@@ -85,7 +84,7 @@ public final class SetupFiles {
             Optional<String> keys,
             Dialect replaced,
             List<IpAddress> fixedAddresses) {
-        this(etc, configuration, keepalived, hasPeer, keys, SERVICE_GROUP);
+        this(etc, configuration, keepalived, hasPeer, keys, SetupHost.SERVICE_GROUP);
         this.replacedProgram = Optional.of(replaced.program());
         this.fixedAddresses = fixedAddresses;
     }

@@ -3,16 +3,17 @@ package io.weir.cli.setup;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
 import io.weir.config.setup.Network;
+import io.weir.linux.KernelFile;
 import io.weir.linux.files.OwnFiles;
 import io.weir.linux.net.NetworkInterfaces;
-import io.weir.linux.net.OwnAddresses;
 import io.weir.linux.net.RoutingTable;
-import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
+import io.weir.node.host.HostAddresses;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -24,28 +25,19 @@ import java.util.stream.IntStream;
 /** This host, for {@code weir setup}: its network as the kernel knows it, and its files. */
 public final class SetupHost implements Network {
 
-    private static final String SERVICE_GROUP = "weir";
+    static final String SERVICE_GROUP = "weir";
 
     @Override
     public String hostName() {
-        try {
-            return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
-        } catch (IOException e) {
-            return "weir";
-        }
+        String name = KernelFile.text("/proc/sys/kernel/hostname");
+        return name.isEmpty() ? "weir" : name;
     }
 
     @Override
     public List<Held> addresses() {
-        return OwnAddresses.held().stream()
-                .flatMap(own -> NetworkInterfaces.name(own.interfaceIndex()).stream()
-                        .map(name -> held(name, IpAddress.ofBytes(own.address()), own.prefixLength())))
+        return HostAddresses.held().stream()
                 .filter(held -> !held.address().isLoopback() && !held.address().isLinkLocal())
                 .toList();
-    }
-
-    private static Held held(String name, IpAddress address, int prefixLength) {
-        return new Held(name, address, new Cidr(address, prefixLength));
     }
 
     @Override
@@ -162,17 +154,27 @@ public final class SetupHost implements Network {
         });
     }
 
+    /** Reads a file that setup wrote. Returns empty if it does not exist. */
+    static Optional<List<String>> readLines(Path file) {
+        try {
+            return Optional.of(Files.readAllLines(file));
+        } catch (NoSuchFileException none) {
+            return Optional.empty();
+        } catch (IOException unreadable) {
+            throw new CommandFailure(
+                    ExitCode.FAILED,
+                    "cannot read " + file + ": run the command as root, or remove the file if it is damaged",
+                    unreadable);
+        }
+    }
+
     private interface Writing {
         void run() throws IOException;
     }
 
     /** Java has no exception type for ENOSPC. */
     private static boolean isDiskFull(Path file) {
-        Path existing = file.toAbsolutePath();
-        while (!Files.exists(existing) && existing.getParent() != null) {
-            existing = existing.getParent();
-        }
-        return existing.toFile().getUsableSpace() == 0;
+        return OwnFiles.nearestExisting(file).toFile().getUsableSpace() == 0;
     }
 
     private static void written(Path file, Writing writing) {

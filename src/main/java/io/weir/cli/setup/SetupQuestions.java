@@ -44,45 +44,32 @@ public final class SetupQuestions {
         static Question of(Part part) {
             return switch (part) {
                 case VIPS ->
-                    new Question(
+                    several(
                             "--vip",
                             "Address that clients use (VIP; several with blanks between)",
-                            List.of(),
-                            true,
                             SetupQuestions::address);
                 case PORTS ->
-                    new Question(
-                            "--port",
-                            "Ports that clients use, as in 443 10000-10100",
-                            List.of("80"),
-                            true,
-                            PortRange::parse);
-                case PROTOCOL ->
-                    new Question("--udp", "Protocol, tcp or udp", List.of("tcp"), false, SetupQuestions::protocol);
+                    several("--port", "Ports that clients use, as in 443 10000-10100", PortRange::parse, "80");
+                case PROTOCOL -> one("--udp", "Protocol, tcp or udp", SetupQuestions::protocol, "tcp");
                 case TARGETS ->
-                    new Question(
-                            "--target",
-                            "Backends, as in 10.0.0.1:8080 10.0.0.2:8080",
-                            List.of(),
-                            true,
-                            SetupQuestions::target);
+                    several("--target", "Backends, as in 10.0.0.1:8080 10.0.0.2:8080", SetupQuestions::target);
                 case PEER ->
-                    new Question(
-                            "--peer",
-                            "The other load balancer's own address, or none",
-                            List.of(NONE),
-                            false,
-                            SetupQuestions::peer);
+                    one("--peer", "The other load balancer's own address, or none", SetupQuestions::peer, NONE);
                 case GATEWAYS ->
-                    new Question(
+                    several(
                             "--gateway",
                             "Default gateway of the backends, which will move with the VIP",
-                            List.of(),
-                            true,
                             SetupQuestions::address);
-                case INTERFACE ->
-                    new Question("--interface", "Interface where clients come in", List.of(), false, _ -> {});
+                case INTERFACE -> one("--interface", "Interface where clients come in", _ -> {});
             };
+        }
+
+        static Question one(String option, String text, Consumer<String> parser, String... defaults) {
+            return new Question(option, text, List.of(defaults), false, parser);
+        }
+
+        static Question several(String option, String text, Consumer<String> parser, String... defaults) {
+            return new Question(option, text, List.of(defaults), true, parser);
         }
 
         Optional<String> objection(List<String> words) {

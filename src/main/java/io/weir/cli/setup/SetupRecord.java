@@ -4,9 +4,6 @@ package io.weir.cli.setup;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -50,17 +47,7 @@ final class SetupRecord {
     /** @throws CommandFailure if a record exists and cannot be read */
     static SetupRecord read(Path etc) {
         SetupRecord record = new SetupRecord(etc);
-        List<String> lines;
-        try {
-            lines = Files.readAllLines(record.file());
-        } catch (NoSuchFileException none) {
-            return record;
-        } catch (IOException unreadable) {
-            throw new CommandFailure(
-                    ExitCode.FAILED,
-                    "cannot read " + record.file() + ": run the command as root, or remove the file if it is damaged",
-                    unreadable);
-        }
+        List<String> lines = SetupHost.readLines(record.file()).orElse(List.of(HEADER));
         if (lines.isEmpty() || !lines.getFirst().equals(HEADER)) {
             throw record.damaged(1);
         }

@@ -37,8 +37,6 @@ public final class BpfMap implements AutoCloseable {
     private static final NativeFunction CREATE =
             NativeFunction.libbpfInt("bpf_map_create", JAVA_INT, ADDRESS, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS);
 
-    private static final int TYPE_ARRAY = 2;
-
     /** BPF_F_INNER_MAP, and BPF_F_MMAPABLE, which aligns the values to a page. */
     private static final int INNER_FLAGS = 1 << 12 | 1 << 10;
 
@@ -72,7 +70,7 @@ public final class BpfMap implements AutoCloseable {
             options.set(JAVA_INT, 28, INNER_FLAGS);
             return new BpfMap(CREATE.check(
                     "creating map " + name,
-                    TYPE_ARRAY,
+                    MapInfo.ARRAY,
                     arena.allocateFrom(name),
                     Integer.BYTES,
                     valueSize,

@@ -32,7 +32,7 @@ public final class BpfObject implements AutoCloseable {
     private static final NativeFunction OPEN =
             NativeFunction.libbpfPointer("bpf_object__open_mem", ADDRESS, JAVA_LONG, ADDRESS);
     private static final NativeFunction LOAD = NativeFunction.libbpfInt("bpf_object__load", ADDRESS);
-    private static final NativeFunction CLOSE = NativeFunction.libbpfVoid("bpf_object__close", ADDRESS);
+    private static final NativeFunction CLOSE = NativeFunction.libbpfInt("bpf_object__close", ADDRESS);
     private static final NativeFunction FIND_MAP =
             NativeFunction.libbpfPointer("bpf_object__find_map_by_name", ADDRESS, ADDRESS);
     private static final NativeFunction FIND_PROGRAM =

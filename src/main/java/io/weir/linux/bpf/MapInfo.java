@@ -32,7 +32,6 @@ public record MapInfo(
     public static final int PERCPU_ARRAY = 6;
     public static final int LRU_HASH = 9;
     public static final int LRU_PERCPU_HASH = 10;
-    public static final int LPM_TRIE = 11;
     public static final int QUEUE = 22;
     public static final int RINGBUF = 27;
 

@@ -5,9 +5,9 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 
 import io.weir.linux.Libc;
 import io.weir.linux.NativeFunction;
+import io.weir.linux.files.OwnFiles;
 import java.io.IOException;
 import java.lang.foreign.Arena;
-import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** Pins in a BPF file system. They keep maps, programs and links alive after their process has ended. */
@@ -27,15 +27,7 @@ public final class Pins {
 
     /** Whether a path is in a BPF file system, or would be after its directories are created. */
     public static boolean wouldLieInBpfFileSystem(Path path) {
-        return isBpfFileSystem(nearestExisting(path.toAbsolutePath().normalize()));
-    }
-
-    private static Path nearestExisting(Path path) {
-        Path candidate = path;
-        while (candidate.getParent() != null && !Files.exists(candidate)) {
-            candidate = candidate.getParent();
-        }
-        return candidate;
+        return isBpfFileSystem(OwnFiles.nearestExisting(path.toAbsolutePath().normalize()));
     }
 
     /**
@@ -44,7 +36,7 @@ public final class Pins {
      */
     public static Path canonical(Path path) {
         Path absolute = path.toAbsolutePath().normalize();
-        Path existing = nearestExisting(absolute);
+        Path existing = OwnFiles.nearestExisting(absolute);
         try {
             return existing.toRealPath().resolve(existing.relativize(absolute)).normalize();
         } catch (IOException unreadable) {

@@ -3,7 +3,6 @@ package io.weir.linux.bpf;
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
-import io.weir.linux.Descriptor;
 import io.weir.linux.Errno;
 import io.weir.linux.KernelException;
 import io.weir.linux.NativeFunction;
@@ -20,7 +19,6 @@ public final class TcChain {
 
     private static final NativeFunction QUERY =
             NativeFunction.libbpfInt("bpf_prog_query", JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, ADDRESS, ADDRESS);
-    private static final NativeFunction OPEN = NativeFunction.libbpfInt("bpf_prog_get_fd_by_id", JAVA_INT);
 
     private TcChain() {}
 
@@ -56,8 +54,8 @@ public final class TcChain {
 
     /** The name of a program, which may have been removed in the meantime. */
     private static String name(int program) {
-        try (Descriptor descriptor = new Descriptor(OPEN.check("opening program " + program, program))) {
-            return KernelInfo.program(descriptor.number()).name();
+        try (BpfProgram opened = BpfProgram.ofId(program)) {
+            return opened.info().name();
         } catch (KernelException gone) {
             return "gone";
         }

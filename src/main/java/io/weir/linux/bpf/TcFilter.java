@@ -5,8 +5,6 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import io.weir.linux.Errno;
-import io.weir.linux.KernelException;
-import io.weir.linux.Libbpf;
 import io.weir.linux.NativeFunction;
 import io.weir.linux.net.NetlinkSocket;
 import java.lang.foreign.Arena;
@@ -15,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
@@ -63,13 +62,8 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
      */
     public static boolean createClsact(int interfaceIndex) {
         try (Arena arena = Arena.ofConfined()) {
-            Libbpf.Log log = Libbpf.Log.start();
-            int result = CREATE.call(hook(arena, interfaceIndex, BOTH));
-            String messages = log.stop();
-            if (result < 0 && result != -Errno.EEXIST) {
-                throw new KernelException("making clsact on interface " + interfaceIndex, result, messages);
-            }
-            return result == 0;
+            String operation = "making clsact on interface " + interfaceIndex;
+            return CREATE.checkExcept(Set.of(Errno.EEXIST), operation, hook(arena, interfaceIndex, BOTH)) == 0;
         }
     }
 
@@ -123,17 +117,10 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
     public OptionalInt query() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment options = options(arena);
-            Libbpf.Log log = Libbpf.Log.start();
-            int result = QUERY.call(hook(arena), options);
-            String messages = log.stop();
-            // Without clsact the kernel answers EINVAL.
-            if (result == -Errno.ENOENT || result == -Errno.EINVAL || result == -Errno.ENODEV) {
-                return OptionalInt.empty();
-            }
-            if (result < 0) {
-                throw new KernelException("looking for " + this, result, messages);
-            }
-            return OptionalInt.of(options.get(JAVA_INT, PROGRAM_ID));
+            // Without clsact, the kernel returns EINVAL.
+            Set<Integer> absent = Set.of(Errno.ENOENT, Errno.EINVAL, Errno.ENODEV);
+            int result = QUERY.checkExcept(absent, "looking for " + this, hook(arena), options);
+            return result < 0 ? OptionalInt.empty() : OptionalInt.of(options.get(JAVA_INT, PROGRAM_ID));
         }
     }
 

@@ -63,7 +63,7 @@ public final class LineFile {
     }
 
     public void write(List<String> lines) throws IOException {
-        OwnFiles.replace(path, lines, permissions);
+        OwnFiles.replace(path, OwnFiles.text(lines), permissions);
     }
 
     /**

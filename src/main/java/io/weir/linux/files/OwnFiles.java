@@ -125,10 +125,6 @@ public final class OwnFiles {
         }
     }
 
-    public static void replace(Path path, List<String> lines, String permissions) throws IOException {
-        replace(path, text(lines), permissions);
-    }
-
     static String text(List<String> lines) {
         return lines.stream().map(line -> line + "\n").collect(Collectors.joining());
     }
@@ -310,6 +306,12 @@ public final class OwnFiles {
         }
     }
 
+    /** Returns the path if it exists, otherwise its nearest ancestor that does. */
+    public static Path nearestExisting(Path path) {
+        Path parent = path.toAbsolutePath().getParent();
+        return parent == null || Files.exists(path) ? path : nearestExisting(parent);
+    }
+
     /** Removes a file or a link, if there is one. */
     public static void remove(Path path) throws IOException {
         Files.deleteIfExists(existing(path));
@@ -328,7 +330,7 @@ public final class OwnFiles {
             return;
         }
         int owner = Entry.of(directory).map(Entry::user).orElse(0);
-        if (owner != 0 && ServiceUser.is(owner)) {
+        if (owner != 0 && Trust.isServiceUser(owner)) {
             Files.setAttribute(made, "unix:uid", owner, LinkOption.NOFOLLOW_LINKS);
         }
     }

@@ -81,7 +81,7 @@ final class SafePath {
 
     /** Checks that a trusted user has something, and so decides what it contains or where it leads. */
     static void requireOwner(Entry entry, Trust trust) throws IOException {
-        if (!trust.has(entry.user()) && (entry.isLink() || !ServiceUser.is(entry.user()))) {
+        if (!trust.has(entry.user()) && (entry.isLink() || !Trust.isServiceUser(entry.user()))) {
             throw new UntrustedFileException(entry.path() + " belongs to the user " + entry.owner()
                     + ", who could lead weir to other files by it: remove it or give it to root (chown -h root "
                     + entry.path() + "), or name another place");

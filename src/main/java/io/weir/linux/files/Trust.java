@@ -61,6 +61,16 @@ record Trust(int self, Set<Integer> users, Set<Integer> groups) {
         }
     }
 
+    /**
+     * Whether the user runs Weir as a service, which is true of the owner of /run/weir: only root can assign that
+     * directory. A command that root runs trusts this user, and must not create files that lock the service out.
+     */
+    static boolean isServiceUser(int user) throws IOException {
+        return Entry.of(OwnFiles.RUN)
+                .filter(entry -> entry.isDirectory() && entry.user() == user)
+                .isPresent();
+    }
+
     boolean has(int user) {
         return users.contains(user);
     }

@@ -13,7 +13,7 @@ public final class TrustedProcess {
     public static boolean is(long pid) {
         try {
             int user = Trust.id(Files.readAllLines(Path.of("/proc", Long.toString(pid), "status")), "Uid:");
-            return Trust.OF_THIS_PROCESS.has(user) || ServiceUser.is(user);
+            return Trust.OF_THIS_PROCESS.has(user) || Trust.isServiceUser(user);
         } catch (IOException ended) {
             return false;
         }

@@ -3,14 +3,13 @@ package io.weir.linux.net;
 
 import io.weir.linux.Errno;
 import io.weir.linux.KernelException;
+import io.weir.linux.Libc;
 import java.util.ArrayList;
 import java.util.List;
 
 /** The routes to single addresses that one owner has set and that lead nowhere, in the network namespace of the calling thread. */
 public final class BlackholeRoutes {
 
-    private static final int AF_INET = 2;
-    private static final int AF_INET6 = 10;
     private static final int RTM_NEWROUTE = 24;
     private static final int RTM_DELROUTE = 25;
     private static final int RTN_BLACKHOLE = 6;
@@ -51,7 +50,7 @@ public final class BlackholeRoutes {
     private void change(String what, int type, int flags, int table, byte[] address, int ignoredErrno) {
         NetlinkBody route = new NetlinkBody()
                 .numbers(
-                        (address.length == 4 ? AF_INET : AF_INET6) | Byte.SIZE * address.length << 8,
+                        Libc.family(address) | Byte.SIZE * address.length << 8,
                         table | PROTOCOL << 8 | RTN_BLACKHOLE << 24,
                         0)
                 .put(RTA_DST, address)

@@ -1,5 +1,6 @@
 package io.weir.linux.net;
 
+import io.weir.linux.Libc;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -28,8 +29,6 @@ public final class KernelRoutes {
     private static final int RTA_MULTIPATH = 9;
     private static final int RTA_TABLE = 15;
     private static final int RTA_VIA = 18;
-
-    private static final int AF_INET6 = 10;
 
     private KernelRoutes() {}
 
@@ -68,7 +67,7 @@ public final class KernelRoutes {
     private static Route route(NetlinkMessage message) {
         NetlinkMessage.Attributes attributes = message.attributes(ROUTE);
         int type = message.body().get(7);
-        int addressBytes = message.body().get(0) == AF_INET6 ? 16 : 4;
+        int addressBytes = message.body().get(0) == Libc.AF_INET6 ? 16 : 4;
         return new Route(
                 attributes.has(RTA_TABLE)
                         ? attributes.number(RTA_TABLE)

@@ -2,6 +2,7 @@ package io.weir.linux.net;
 
 import io.weir.linux.Errno;
 import io.weir.linux.KernelException;
+import io.weir.linux.Libc;
 import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalInt;
@@ -14,8 +15,8 @@ import java.util.OptionalInt;
  */
 public final class Neighbours implements AutoCloseable {
 
-    private static final int RTM_NEWNEIGH = 28;
-    private static final int RTM_DELNEIGH = 29;
+    static final int RTM_NEWNEIGH = 28;
+    static final int RTM_DELNEIGH = 29;
     private static final int RTM_GETNEIGH = 30;
 
     /** Bytes of struct ndmsg. */
@@ -41,9 +42,6 @@ public final class Neighbours implements AutoCloseable {
 
     /** The kernel tells ages in this unit on all architectures (USER_HZ). */
     private static final int TICKS_A_SECOND = 100;
-
-    private static final int AF_INET = 2;
-    private static final int AF_INET6 = 10;
 
     private final NetlinkSocket socket = NetlinkSocket.route();
 
@@ -83,7 +81,7 @@ public final class Neighbours implements AutoCloseable {
         return all().stream().anyMatch(entry -> entry.isUnresolved() && Arrays.equals(entry.address(), address));
     }
 
-    private static Entry entry(NetlinkMessage message) {
+    static Entry entry(NetlinkMessage message) {
         NetlinkMessage.Attributes attributes = message.attributes(HEADER);
         int state = message.body().getShort(8);
         byte[] protocol = attributes.bytes(NDA_PROTOCOL);
@@ -152,7 +150,7 @@ public final class Neighbours implements AutoCloseable {
     /** struct ndmsg with what names the entry. */
     private static NetlinkBody entry(int interfaceIndex, byte[] address, int state, int flags, int protocol) {
         return new NetlinkBody()
-                .numbers(address.length == 4 ? AF_INET : AF_INET6, interfaceIndex, state | flags << 16)
+                .numbers(Libc.family(address), interfaceIndex, state | flags << 16)
                 .put(NDA_DST, address)
                 .put(NDA_PROTOCOL, new byte[] {(byte) protocol});
     }

@@ -1,5 +1,6 @@
 package io.weir.linux.net;
 
+import io.weir.linux.KernelException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -8,7 +9,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 
 /**
  * A netlink message, with the attributes at its end (linux/netlink.h).
@@ -24,8 +24,8 @@ public record NetlinkMessage(int type, ByteBuffer body) {
     private static final int NLMSG_ERROR = 2;
     private static final int NLMSG_DONE = 3;
     private static final short NLM_F_REQUEST = 1;
-    private static final short NLM_F_ACK = 4;
-    private static final short NLM_F_DUMP = 0x300;
+    static final short NLM_F_ACK = 4;
+    static final short NLM_F_DUMP = 0x300;
 
     /** For changes: an existing object gets the values of this one. */
     static final int NLM_F_REPLACE = 0x100;
@@ -52,21 +52,8 @@ public record NetlinkMessage(int type, ByteBuffer body) {
         return messages;
     }
 
-    /** @param list whether to request all objects */
-    static byte[] request(int type, boolean list, byte[] body) {
-        return message(type, list ? NLM_F_DUMP : 0, body);
-    }
-
-    /**
-     * A request for a change, which the kernel answers with its result.
-     *
-     * @param flags NLM_F_*
-     */
-    static byte[] change(int type, int flags, byte[] body) {
-        return message(type, NLM_F_ACK | flags, body);
-    }
-
-    private static byte[] message(int type, int flags, byte[] body) {
+    /** @param flags NLM_F_* */
+    static byte[] request(int type, int flags, byte[] body) {
         return ByteBuffer.allocate(HEADER + body.length)
                 .order(ByteOrder.nativeOrder())
                 .putInt(HEADER + body.length)
@@ -82,10 +69,11 @@ public record NetlinkMessage(int type, ByteBuffer body) {
         return type == NLMSG_DONE;
     }
 
-    /** The errno of a refused request; empty if this message refuses none. */
-    OptionalInt refusal() {
-        int result = type == NLMSG_ERROR && body.limit() >= 4 ? body.getInt(0) : 0;
-        return result < 0 ? OptionalInt.of(-result) : OptionalInt.empty();
+    /** @throws KernelException if this message reports that a request failed */
+    void throwIfError(String operation) {
+        if (type == NLMSG_ERROR && body.limit() >= 4 && body.getInt(0) < 0) {
+            throw new KernelException(operation, body.getInt(0));
+        }
     }
 
     /** @param from offset of the attributes: the size of the message's own struct */

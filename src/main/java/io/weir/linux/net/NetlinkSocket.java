@@ -6,6 +6,7 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import io.weir.linux.Descriptor;
 import io.weir.linux.KernelException;
+import io.weir.linux.Libc;
 import io.weir.linux.NativeFunction;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -17,24 +18,23 @@ import java.util.function.Consumer;
 /** A netlink socket for requests to the kernel, in the network namespace of the thread that opened it. */
 public final class NetlinkSocket implements AutoCloseable {
 
-    private static final int AF_NETLINK = 16;
-    private static final int SOCK_RAW_CLOEXEC = 0x80003;
-    private static final int NETLINK_ROUTE = 0;
+    static final int AF_NETLINK = 16;
+    static final int NETLINK_ROUTE = 0;
     private static final int NETLINK_NETFILTER = 12;
     private static final int NETLINK_GENERIC = 16;
     private static final int ANSWER_BYTES = 65_536;
 
-    private static final NativeFunction SOCKET = NativeFunction.libc("socket", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT);
-    private static final NativeFunction SEND =
-            NativeFunction.libc("send", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
-    private static final NativeFunction RECEIVE =
+    static final NativeFunction RECEIVE =
             NativeFunction.libc("recv", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
 
     private final Descriptor socket;
 
     private NetlinkSocket(int protocol) {
-        this.socket = new Descriptor(
-                (int) SOCKET.checkErrno("opening a netlink socket", AF_NETLINK, SOCK_RAW_CLOEXEC, protocol));
+        this.socket = open(protocol);
+    }
+
+    static Descriptor open(int protocol) {
+        return Libc.socket("opening a netlink socket", AF_NETLINK, Libc.SOCK_RAW_CLOEXEC, protocol);
     }
 
     /** For routes, traffic control and interfaces (NETLINK_ROUTE). */
@@ -53,17 +53,19 @@ public final class NetlinkSocket implements AutoCloseable {
     }
 
     /**
-     * Sends a request.
+     * Requests one object, and returns the reply.
      *
-     * @param what name of the requested object for the error message, as in "a route"
-     * @return the first datagram of the answer
+     * @param what the requested object for the error message, as in "a route"
      */
-    byte[] request(String what, byte[] request) {
+    List<NetlinkMessage> get(String what, int type, NetlinkBody body) {
+        return request(what, NetlinkMessage.request(type, 0, body.bytes()));
+    }
+
+    /** Returns the messages in the first datagram of the reply. */
+    private List<NetlinkMessage> request(String what, byte[] request) {
+        Libc.send("asking for " + what, socket, request, 0, new byte[0]);
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment buffer = arena.allocate(ANSWER_BYTES, 8);
-            MemorySegment.copy(request, 0, buffer, ValueLayout.JAVA_BYTE, 0, request.length);
-            SEND.checkErrno("asking for " + what, socket.number(), buffer, (long) request.length, 0);
-            return receive(what, buffer);
+            return receive(what, arena.allocate(ANSWER_BYTES, 8));
         }
     }
 
@@ -83,20 +85,19 @@ public final class NetlinkSocket implements AutoCloseable {
 
     /** Requests a list that may be too large to be kept as a whole. The parameters are those of {@link #list}. */
     void forEach(String what, int type, byte[] body, Consumer<NetlinkMessage> reader) {
-        List<NetlinkMessage> part = NetlinkMessage.all(request(what, NetlinkMessage.request(type, true, body)));
+        String operation = "asking for " + what;
+        List<NetlinkMessage> part = request(what, NetlinkMessage.request(type, NetlinkMessage.NLM_F_DUMP, body));
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment buffer = arena.allocate(ANSWER_BYTES, 8);
             while (true) {
                 for (NetlinkMessage message : part) {
-                    message.refusal().ifPresent(errno -> {
-                        throw new KernelException("asking for " + what, errno);
-                    });
+                    message.throwIfError(operation);
                     if (message.isEnd()) {
                         return;
                     }
                     reader.accept(message);
                 }
-                part = NetlinkMessage.all(receive(what, buffer));
+                part = receive(what, buffer);
             }
         }
     }
@@ -109,15 +110,13 @@ public final class NetlinkSocket implements AutoCloseable {
      * @throws KernelException if the kernel refuses
      */
     void change(String what, int type, int flags, NetlinkBody body) {
-        NetlinkMessage.all(request(what, NetlinkMessage.change(type, flags, body.bytes())))
-                .forEach(message -> message.refusal().ifPresent(errno -> {
-                    throw new KernelException(what, errno);
-                }));
+        request(what, NetlinkMessage.request(type, NetlinkMessage.NLM_F_ACK | flags, body.bytes()))
+                .forEach(message -> message.throwIfError(what));
     }
 
-    private byte[] receive(String what, MemorySegment buffer) {
+    private List<NetlinkMessage> receive(String what, MemorySegment buffer) {
         long bytes = (long) RECEIVE.checkErrno("reading " + what, socket.number(), buffer, buffer.byteSize(), 0);
-        return buffer.asSlice(0, bytes).toArray(ValueLayout.JAVA_BYTE);
+        return NetlinkMessage.all(buffer.asSlice(0, bytes).toArray(ValueLayout.JAVA_BYTE));
     }
 
     @Override

@@ -2,12 +2,11 @@ package io.weir.linux.net;
 
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
-import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
 import io.weir.linux.Descriptor;
 import io.weir.linux.Errno;
 import io.weir.linux.InterruptiblePoll;
+import io.weir.linux.Libc;
 import io.weir.linux.NativeFunction;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -19,23 +18,14 @@ import java.lang.foreign.ValueLayout;
  */
 public final class NetworkChanges implements AutoCloseable {
 
-    private static final int AF_NETLINK = 16;
-    private static final int SOCK_RAW_CLOEXEC = 0x80003;
-    private static final int NETLINK_ROUTE = 0;
-    private static final int SOL_SOCKET = 1;
     private static final int SO_RCVBUF = 8;
     private static final int RECEIVE_BYTES = 1 << 20;
-    private static final int MSG_DONTWAIT = 0x40;
 
     /** RTMGRP_LINK, NEIGH, IPV4_IFADDR, IPV4_ROUTE, IPV6_IFADDR, IPV6_ROUTE; RTNLGRP_IPV4_NETCONF and IPV6_NETCONF, for forwarding. */
     private static final int GROUPS = 0x1 | 0x4 | 0x10 | 0x40 | 0x100 | 0x400 | 1 << 23 | 1 << 24;
 
-    private static final NativeFunction SOCKET = NativeFunction.libc("socket", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT);
-    private static final NativeFunction BIND = NativeFunction.libc("bind", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
     private static final NativeFunction OPTION =
             NativeFunction.libc("setsockopt", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
-    private static final NativeFunction RECEIVE =
-            NativeFunction.libc("recv", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
 
     private final Descriptor socket;
     private final InterruptiblePoll poll;
@@ -47,14 +37,14 @@ public final class NetworkChanges implements AutoCloseable {
     }
 
     private static Descriptor listening() {
-        Descriptor socket = new Descriptor(
-                (int) SOCKET.checkErrno("opening a netlink socket", AF_NETLINK, SOCK_RAW_CLOEXEC, NETLINK_ROUTE));
+        Descriptor socket = NetlinkSocket.open(NetlinkSocket.NETLINK_ROUTE);
         try (Arena arena = Arena.ofConfined()) {
-            OPTION.callErrno(socket.number(), SOL_SOCKET, SO_RCVBUF, arena.allocateFrom(JAVA_INT, RECEIVE_BYTES), 4);
-            MemorySegment address = arena.allocate(12, 4);
-            address.set(JAVA_SHORT, 0, (short) AF_NETLINK);
-            address.set(JAVA_INT, 8, GROUPS);
-            BIND.checkErrno("listening for network changes", socket.number(), address, 12);
+            OPTION.callErrno(
+                    socket.number(), Libc.SOL_SOCKET, SO_RCVBUF, arena.allocateFrom(JAVA_INT, RECEIVE_BYTES), 4);
+            byte[] address = new NetlinkBody()
+                    .numbers(NetlinkSocket.AF_NETLINK, 0, GROUPS)
+                    .bytes(); // struct sockaddr_nl
+            Libc.bind("listening for network changes", socket, address);
             return socket;
         } catch (RuntimeException refused) {
             socket.close();
@@ -94,7 +84,7 @@ public final class NetworkChanges implements AutoCloseable {
     private boolean drain(MemorySegment buffer) {
         boolean changed = false;
         while (true) {
-            long bytes = RECEIVE.callErrno(socket.number(), buffer, buffer.byteSize(), MSG_DONTWAIT);
+            long bytes = NetlinkSocket.RECEIVE.callErrno(socket.number(), buffer, buffer.byteSize(), Libc.MSG_DONTWAIT);
             if (bytes == -Errno.ENOBUFS) {
                 // The socket buffer was full, so the kernel dropped messages.
                 changed = true;

@@ -4,6 +4,7 @@ import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import io.weir.linux.Descriptor;
 import io.weir.linux.KernelException;
 import io.weir.linux.Libc;
 import io.weir.linux.NativeFunction;
@@ -37,14 +38,11 @@ public final class NetworkInterfaces {
     private static final int ETH_FLAG_RXVLAN = 1 << 8;
     private static final int ETH_FLAG_LRO = 1 << 15;
     private static final int DRIVER_INFO_BYTES = 196;
-    private static final int AF_INET = 2;
-    private static final int SOCK_DGRAM_CLOEXEC = 0x80002;
 
     private static final NativeFunction TO_INDEX = NativeFunction.libc("if_nametoindex", JAVA_INT, ADDRESS);
     private static final NativeFunction TO_NAME = NativeFunction.libc("if_indextoname", ADDRESS, JAVA_INT, ADDRESS);
     private static final NativeFunction ALL = NativeFunction.libc("if_nameindex", ADDRESS);
-    private static final NativeFunction FREE_ALL = NativeFunction.libcVoid("if_freenameindex", ADDRESS);
-    private static final NativeFunction SOCKET = NativeFunction.libc("socket", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT);
+    private static final NativeFunction FREE_ALL = NativeFunction.libc("if_freenameindex", JAVA_INT, ADDRESS);
     private static final NativeFunction IOCTL = NativeFunction.libc("ioctl", JAVA_INT, JAVA_INT, JAVA_LONG, ADDRESS);
 
     private NetworkInterfaces() {}
@@ -91,15 +89,8 @@ public final class NetworkInterfaces {
      * lo.
      */
     public static Optional<String> driver(String name) {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment info = arena.allocate(DRIVER_INFO_BYTES, 8);
-            info.set(JAVA_INT, 0, ETHTOOL_GDRVINFO);
-            MemorySegment request = request(name, arena);
-            request.set(ADDRESS, NAME_BYTES, info);
-            return ioctl(SIOCETHTOOL, request) < 0
-                    ? Optional.empty()
-                    : Optional.of(info.asSlice(4, 32).getString(0));
-        }
+        return ethtool(name, ETHTOOL_GDRVINFO, DRIVER_INFO_BYTES)
+                .map(info -> info.asSlice(4, 32).getString(0));
     }
 
     /** Whether the network card removes VLAN tags from received frames, so that XDP programs do not see them. */
@@ -114,31 +105,26 @@ public final class NetworkInterfaces {
 
     /** The enabled offloads, as ETH_FLAG_* of linux/ethtool.h; 0 if the driver reports none. */
     public static int offloads(String name) {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment flags = arena.allocate(8, 8); // struct ethtool_value
-            flags.set(JAVA_INT, 0, ETHTOOL_GFLAGS);
-            MemorySegment request = request(name, arena);
-            request.set(ADDRESS, NAME_BYTES, flags);
-            return ioctl(SIOCETHTOOL, request) < 0 ? 0 : flags.get(JAVA_INT, 4);
-        }
+        return ethtool(name, ETHTOOL_GFLAGS, 8)
+                .map(value -> value.get(JAVA_INT, 4))
+                .orElse(0); // struct ethtool_value
     }
 
-    private static long ioctl(long code, MemorySegment request) {
-        int socket = (int) SOCKET.checkErrno("opening a socket", AF_INET, SOCK_DGRAM_CLOEXEC, 0);
-        try {
-            return IOCTL.callErrno(socket, code, request);
-        } finally {
-            Libc.close(socket);
-        }
-    }
-
-    private static MemorySegment request(String name, Arena arena) {
+    /** Runs an ethtool command, and returns a copy of the resulting struct; empty if the driver refuses. */
+    private static Optional<MemorySegment> ethtool(String name, int command, int structBytes) {
         byte[] text = name.getBytes(StandardCharsets.UTF_8);
         if (text.length >= NAME_BYTES) {
             throw new IllegalArgumentException("'" + name + "' is too long for an interface: 15 characters at most");
         }
-        MemorySegment request = arena.allocate(REQUEST_BYTES, 8);
-        MemorySegment.copy(text, 0, request, ValueLayout.JAVA_BYTE, 0, text.length);
-        return request;
+        try (Descriptor socket = Libc.socket("opening a socket", Libc.AF_INET, Libc.SOCK_DGRAM_CLOEXEC, 0);
+                Arena arena = Arena.ofConfined()) {
+            MemorySegment struct = arena.allocate(structBytes, 8);
+            struct.set(JAVA_INT, 0, command);
+            MemorySegment request = arena.allocate(REQUEST_BYTES, 8).copyFrom(MemorySegment.ofArray(text));
+            request.set(ADDRESS, NAME_BYTES, struct);
+            return IOCTL.callErrno(socket.number(), (long) SIOCETHTOOL, request) < 0
+                    ? Optional.empty()
+                    : Optional.of(MemorySegment.ofArray(struct.toArray(JAVA_INT)));
+        }
     }
 }

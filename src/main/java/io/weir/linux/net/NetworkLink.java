@@ -1,7 +1,5 @@
 package io.weir.linux.net;
 
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -59,13 +57,10 @@ public record NetworkLink(
 
     /** All interfaces. */
     public static List<NetworkLink> all() {
-        byte[] body = ByteBuffer.allocate(LINK + 8)
-                .order(ByteOrder.nativeOrder())
-                .position(LINK)
-                .putShort((short) 8)
-                .putShort((short) IFLA_EXT_MASK)
-                .putInt(RTEXT_FILTER_SKIP_STATS)
-                .array();
+        byte[] body = new NetlinkBody()
+                .numbers(0, 0, 0, 0)
+                .put(IFLA_EXT_MASK, RTEXT_FILTER_SKIP_STATS)
+                .bytes();
         try (NetlinkSocket socket = NetlinkSocket.route()) {
             return socket.list("interfaces", RTM_GETLINK, body).stream()
                     .map(NetworkLink::of)
@@ -76,16 +71,13 @@ public record NetworkLink(
     private static NetworkLink of(NetlinkMessage message) {
         NetlinkMessage.Attributes attributes = message.attributes(LINK);
         // IFLA_LINK of a veth or netkit device names the other end of the pair, which is not below it.
-        Optional<String> kind = attributes.nested(IFLA_LINKINFO).text(IFLA_INFO_KIND);
+        NetlinkMessage.Attributes info = attributes.nested(IFLA_LINKINFO);
+        Optional<String> kind = info.text(IFLA_INFO_KIND);
         boolean isPair = kind.filter(name -> name.equals("veth") || name.equals("netkit"))
                 .isPresent();
-        boolean isMember = attributes
-                .nested(IFLA_LINKINFO)
-                .text(IFLA_INFO_SLAVE_KIND)
-                .filter("bond"::equals)
-                .isPresent();
-        byte[] state =
-                attributes.nested(IFLA_LINKINFO).nested(IFLA_INFO_SLAVE_DATA).bytes(IFLA_BOND_SLAVE_STATE);
+        boolean isMember =
+                info.text(IFLA_INFO_SLAVE_KIND).filter("bond"::equals).isPresent();
+        byte[] state = info.nested(IFLA_INFO_SLAVE_DATA).bytes(IFLA_BOND_SLAVE_STATE);
         int index = message.body().getInt(4);
         int lower = isPair || attributes.has(IFLA_LINK_NETNSID) ? 0 : attributes.number(IFLA_LINK);
         return new NetworkLink(

@@ -24,9 +24,7 @@ import java.util.Optional;
 public final class PacketTap implements AutoCloseable {
 
     private static final short AF_PACKET = 17;
-    private static final int SOCK_DGRAM_CLOEXEC = 0x80002;
     private static final byte ETH_P_ALL = 3;
-    private static final int SOL_SOCKET = 1;
     private static final int SO_ATTACH_FILTER = 26;
     private static final short POLLIN = 1;
     private static final int PACKET_HOST = 0;
@@ -44,15 +42,12 @@ public final class PacketTap implements AutoCloseable {
 
     private static final NativeFunction SET_OPTION =
             NativeFunction.libc("setsockopt", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
-    private static final NativeFunction BIND = NativeFunction.libc("bind", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
     private static final NativeFunction POLL = NativeFunction.libc("poll", JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
-    private static final NativeFunction SEND =
-            NativeFunction.libc("sendto", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT);
     private static final NativeFunction RECEIVE =
             NativeFunction.libc("recvfrom", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT, ADDRESS, ADDRESS);
 
     /** Without a protocol it gets nothing until it is bound, and by then it has its filter. */
-    private final Descriptor socket = Libc.socket("opening a packet socket", AF_PACKET, SOCK_DGRAM_CLOEXEC, 0);
+    private final Descriptor socket = Libc.socket("opening a packet socket", AF_PACKET, Libc.SOCK_DGRAM_CLOEXEC, 0);
 
     /** @param head the packet's first bytes, from its IP header on */
     public record Arrival(int interfaceIndex, ByteBuffer head) {}
@@ -71,10 +66,11 @@ public final class PacketTap implements AutoCloseable {
                             new Instruction(JUMP_IF_EQUAL, 1, PACKET_HOST),
                             new Instruction(RETURN, 0, HEAD_BYTES),
                             new Instruction(RETURN, 0, 0)));
-            MemorySegment everywhere = arena.allocate(ADDRESS_BYTES, 4);
-            everywhere.set(JAVA_SHORT, 0, AF_PACKET);
-            everywhere.set(JAVA_BYTE, 3, ETH_P_ALL);
-            BIND.checkErrno("binding a packet socket", socket.number(), everywhere, ADDRESS_BYTES);
+            ByteBuffer everywhere = ByteBuffer.allocate(ADDRESS_BYTES).order(ByteOrder.nativeOrder());
+            Libc.bind(
+                    "binding a packet socket",
+                    socket,
+                    everywhere.putShort(AF_PACKET).put(3, ETH_P_ALL).array());
         } catch (RuntimeException failed) {
             socket.close();
             throw failed;
@@ -91,8 +87,9 @@ public final class PacketTap implements AutoCloseable {
         MemorySegment program = arena.allocate(16, 8); // struct sock_fprog
         program.set(JAVA_SHORT, 0, (short) instructions.size());
         program.set(ADDRESS, 8, code);
-        SET_OPTION.checkErrno("filtering a packet socket", socket.number(), SOL_SOCKET, SO_ATTACH_FILTER, program, (int)
-                program.byteSize());
+        SET_OPTION.checkErrno(
+                "filtering a packet socket", socket.number(), Libc.SOL_SOCKET, SO_ATTACH_FILTER, program, (int)
+                        program.byteSize());
     }
 
     /** Sends a frame with this content to all hosts on a link. */
@@ -102,16 +99,7 @@ public final class PacketTap implements AutoCloseable {
                 .put(11, (byte) 6)
                 .putLong(12, -1L << 16);
         to.order(ByteOrder.nativeOrder()).putShort(0, AF_PACKET).putInt(4, interfaceIndex);
-        try (Arena arena = Arena.ofConfined()) {
-            SEND.checkErrno(
-                    "sending a frame",
-                    socket.number(),
-                    arena.allocateFrom(JAVA_BYTE, content),
-                    (long) content.length,
-                    0,
-                    arena.allocateFrom(JAVA_BYTE, to.array()),
-                    ADDRESS_BYTES);
-        }
+        Libc.send("sending a frame", socket, content, 0, to.array());
     }
 
     /** Empty if none arrives in this time, or a signal ends the wait. */

@@ -1,5 +1,6 @@
 package io.weir.linux.net;
 
+import io.weir.linux.Libc;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.stream.Stream;
@@ -9,8 +10,6 @@ import java.util.stream.Stream;
  */
 public final class RoutingTable implements AutoCloseable {
 
-    private static final int AF_INET = 2;
-    private static final int AF_INET6 = 10;
     private static final short RTM_NEWROUTE = 24;
     private static final short RTM_GETROUTE = 26;
     private static final int RTA_DST = 1;
@@ -33,7 +32,10 @@ public final class RoutingTable implements AutoCloseable {
      * @return empty if there is no route, if the route rejects packets, or if the address belongs to this host
      */
     public OptionalInt interfaceTo(byte[] address) {
-        return outgoing(socket.request("a route", request(address)));
+        return routes(address, 0, RTN_UNICAST)
+                .filter(route -> route.has(RTA_OIF))
+                .mapToInt(route -> route.number(RTA_OIF))
+                .findFirst();
     }
 
     /**
@@ -43,12 +45,8 @@ public final class RoutingTable implements AutoCloseable {
      * @return empty as for {@link #interfaceTo}
      */
     public Optional<byte[]> sourceTo(byte[] address, int interfaceIndex) {
-        NetlinkBody body = body(address);
-        byte[] request = NetlinkMessage.request(
-                RTM_GETROUTE, false, (interfaceIndex == 0 ? body : body.put(RTA_OIF, interfaceIndex)).bytes());
-        return answers(socket.request("a route", request))
-                .filter(message -> type(message) == RTN_UNICAST)
-                .map(message -> message.attributes(ROUTE).bytes(RTA_PREFSRC))
+        return routes(address, interfaceIndex, RTN_UNICAST)
+                .map(route -> route.bytes(RTA_PREFSRC))
                 .filter(source -> source.length == address.length)
                 .findFirst();
     }
@@ -59,34 +57,21 @@ public final class RoutingTable implements AutoCloseable {
      * @param address 4 or 16 bytes, network order
      */
     public boolean isOwn(byte[] address) {
-        return answers(socket.request("a route", request(address))).anyMatch(answer -> type(answer) == RTN_LOCAL);
+        return routes(address, 0, RTN_LOCAL).findAny().isPresent();
     }
 
-    private static byte[] request(byte[] address) {
-        return NetlinkMessage.request(RTM_GETROUTE, false, body(address).bytes());
-    }
-
-    private static NetlinkBody body(byte[] address) {
-        int family = address.length == 4 ? AF_INET : AF_INET6;
+    /** Looks up the route to an address, and returns its attributes if it has the given type. */
+    private Stream<NetlinkMessage.Attributes> routes(byte[] address, int interfaceIndex, byte type) {
         int prefixLength = 8 * address.length;
-        return new NetlinkBody().numbers(family | prefixLength << 8, 0, 0).put(RTA_DST, address);
-    }
-
-    private static OptionalInt outgoing(byte[] answer) {
-        return answers(answer)
-                .filter(message -> type(message) == RTN_UNICAST)
-                .map(message -> message.attributes(ROUTE))
-                .filter(attributes -> attributes.has(RTA_OIF))
-                .mapToInt(attributes -> attributes.number(RTA_OIF))
-                .findFirst();
-    }
-
-    private static Stream<NetlinkMessage> answers(byte[] answer) {
-        return NetlinkMessage.all(answer).stream().filter(message -> message.type() == RTM_NEWROUTE);
-    }
-
-    private static byte type(NetlinkMessage route) {
-        return route.body().get(TYPE);
+        NetlinkBody body = new NetlinkBody()
+                .numbers(Libc.family(address) | prefixLength << 8, 0, 0)
+                .put(RTA_DST, address);
+        return socket
+                .get("a route", RTM_GETROUTE, interfaceIndex == 0 ? body : body.put(RTA_OIF, interfaceIndex))
+                .stream()
+                .filter(message ->
+                        message.type() == RTM_NEWROUTE && message.body().get(TYPE) == type)
+                .map(message -> message.attributes(ROUTE));
     }
 
     @Override

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.node.host;
 
+import io.weir.config.setup.Network;
 import io.weir.dataplane.maps.CheckTable;
-import io.weir.linux.net.NetworkInterfaces;
-import io.weir.linux.net.OwnAddresses;
 import io.weir.model.DirectReturn;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
@@ -33,12 +32,10 @@ public record DsrCheckRoutes(CheckTable table) {
     /** An address beside the VIP, where answers pass the data path. Other VIPs are single addresses, so one with a network goes first. */
     private static IpAddress client(Listen listen, IpAddress vip) throws IOException {
         List<String> interfaces = listen.interfacesAmong(HostListeners.networks());
-        return OwnAddresses.held().stream()
-                .filter(own -> NetworkInterfaces.name(own.interfaceIndex())
-                        .filter(interfaces::contains)
-                        .isPresent())
-                .sorted(Comparator.comparing(OwnAddresses.Held::prefixLength))
-                .map(own -> IpAddress.ofBytes(own.address()))
+        return HostAddresses.held().stream()
+                .filter(own -> interfaces.contains(own.interfaceName()))
+                .sorted(Comparator.comparing(own -> own.network().prefixLength()))
+                .map(Network.Held::address)
                 .filter(own -> own.family() == vip.family() && !own.equals(vip) && !own.isLinkLocal())
                 .findFirst()
                 .orElseThrow(() -> new BindException("this host has no address from which to ask the VIP " + vip

@@ -5,7 +5,6 @@ import io.weir.linux.net.NetfilterChains;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
-import io.weir.model.Protocol;
 import io.weir.node.host.Obstacles.Service;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -112,20 +111,7 @@ public final class ExposedTargets {
                 && interfaces.test(from)
                 && !target.address().isLinkLocal()
                 && !target.address().isLoopback()
-                && passes.test(opening(from, to, target));
-    }
-
-    /** The first packet of a connection to any port. */
-    private static FirewallPacket opening(String from, String to, Endpoint target) {
-        return new FirewallPacket(
-                "forward",
-                target.address().family(),
-                Protocol.TCP,
-                from,
-                Optional.of(to),
-                Optional.empty(),
-                Optional.empty(),
-                "new");
+                && passes.test(FirewallPacket.forwarded(target.address().family(), from, to));
     }
 
     private String warning(Set<String> from, List<IpAddress> exposed) {

@@ -1,5 +1,7 @@
 package io.weir.node.host;
 
+import java.util.List;
+
 /**
  * What {@code weir doctor} has found.
  *
@@ -28,6 +30,14 @@ public record Finding(Level level, String text) {
 
     public static Finding problem(String text) {
         return new Finding(Level.PROBLEM, text);
+    }
+
+    public static List<Finding> problems(List<String> texts) {
+        return texts.stream().map(Finding::problem).toList();
+    }
+
+    public static List<Finding> warnings(List<String> texts) {
+        return texts.stream().map(Finding::warning).toList();
     }
 
     public static Finding warning(String text) {

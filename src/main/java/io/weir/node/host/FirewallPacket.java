@@ -1,8 +1,6 @@
 package io.weir.node.host;
 
 import io.weir.model.IpAddress.Family;
-import io.weir.model.Protocol;
-import java.util.Locale;
 import java.util.Optional;
 
 /**
@@ -26,16 +24,15 @@ record FirewallPacket(
         Optional<Integer> destinationPort,
         String state) {
 
-    FirewallPacket(
-            String hook,
-            Family family,
-            Protocol protocol,
-            String from,
-            Optional<String> to,
-            Optional<Integer> sourcePort,
-            Optional<Integer> destinationPort,
-            String state) {
-        this(hook, family, protocol.name().toLowerCase(Locale.ROOT), from, to, sourcePort, destinationPort, state);
+    /** The first packet of a connection to this host. */
+    static FirewallPacket input(Family family, String protocol, String from, Optional<Integer> port) {
+        return new FirewallPacket("input", family, protocol, from, Optional.empty(), Optional.empty(), port, "new");
+    }
+
+    /** The first packet of a forwarded TCP connection to any port. */
+    static FirewallPacket forwarded(Family family, String from, String to) {
+        return new FirewallPacket(
+                "forward", family, "tcp", from, Optional.of(to), Optional.empty(), Optional.empty(), "new");
     }
 
     /** A value that a rule looks at, by nftables' names; empty if it is not known. */

@@ -1,5 +1,6 @@
 package io.weir.node.host;
 
+import io.weir.linux.KernelFile;
 import io.weir.linux.net.NetworkLink;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.Outage;
@@ -26,7 +27,7 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
     public static Forwarding ofThisHost() {
         List<NetworkLink> links = NetworkLink.all();
         return new Forwarding(
-                Obstacles::sysctl,
+                name -> KernelFile.text("/proc/sys/net/" + name),
                 name -> links.stream()
                         .filter(link -> link.name().equals(name))
                         .flatMap(link -> link.above(links).stream())

@@ -1,16 +1,16 @@
 package io.weir.node.host;
 
+import io.weir.config.setup.Network.Held;
 import io.weir.dataplane.PinnedDataplane;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.image.Image.ServiceKey;
+import io.weir.linux.KernelFile;
 import io.weir.linux.files.TrustedProcess;
 import io.weir.model.IpAddress;
 import io.weir.node.vip.KeepalivedFile;
 import io.weir.node.vip.VipWatch;
 import io.weir.policy.VipRole;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.NetworkInterface;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -99,15 +99,8 @@ public final class HeldVips {
 
     /** The addresses in the network namespace of this process, which is also that of the data path. */
     private static Map<IpAddress, String> addresses() {
-        Map<IpAddress, String> addresses = new TreeMap<>();
-        try {
-            NetworkInterface.networkInterfaces()
-                    .forEach(device -> device.inetAddresses()
-                            .forEach(address -> addresses.put(IpAddress.of(address), device.getName())));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return addresses;
+        return HostAddresses.held().stream()
+                .collect(Collectors.toMap(Held::address, Held::interfaceName, (_, later) -> later));
     }
 
     /**
@@ -115,15 +108,9 @@ public final class HeldVips {
      * the processes of others, the service's user can see that.
      */
     public static boolean speaksVrrp() {
-        return Stream.of("raw", "raw6").anyMatch(table -> {
-            try {
-                return VRRP_SOCKET
-                        .matcher(Files.readString(Path.of("/proc/thread-self/net", table)))
-                        .find();
-            } catch (IOException withoutIpv6) {
-                return false;
-            }
-        });
+        return Stream.of("raw", "raw6")
+                .map(table -> KernelFile.text("/proc/thread-self/net/" + table))
+                .anyMatch(VRRP_SOCKET.asPredicate());
     }
 
     /** Whether a keepalived runs in the network namespace of this process. */

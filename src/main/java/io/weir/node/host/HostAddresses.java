@@ -1,16 +1,21 @@
 package io.weir.node.host;
 
+import io.weir.config.setup.Network.Held;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.NetworkLink;
 import io.weir.linux.net.OwnAddresses;
 import io.weir.model.Cidr;
+import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The addresses of this host at one moment.
@@ -37,6 +42,23 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
         return host;
     }
 
+    /** Returns all addresses of the calling thread's network namespace, with their interfaces. */
+    public static List<Held> held() {
+        return heldBy(NetworkLink.all().stream()
+                .collect(Collectors.toMap(NetworkLink::index, NetworkLink::name, (_, later) -> later)));
+    }
+
+    /** @param links the names of the wanted interfaces, by index */
+    static List<Held> heldBy(Map<Integer, String> links) {
+        return OwnAddresses.held().stream()
+                .flatMap(own -> {
+                    IpAddress address = IpAddress.ofBytes(own.address());
+                    return Stream.ofNullable(links.get(own.interfaceIndex()))
+                            .map(name -> new Held(name, address, new Cidr(address, own.prefixLength())));
+                })
+                .toList();
+    }
+
     /** The names of the interfaces that have neighbours, by their indices. */
     static Map<Integer, String> ethernetLinks() {
         return NetworkLink.all().stream()
@@ -47,6 +69,15 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
     /** Whether packets to the address end here. */
     public boolean has(IpAddress address) {
         return address.isLoopback() || all.contains(address);
+    }
+
+    /** The address families of the targets that are on other hosts. */
+    public Set<IpAddress.Family> remoteFamilies(Collection<Endpoint> targets) {
+        return targets.stream()
+                .map(Endpoint::address)
+                .filter(address -> !has(address))
+                .map(IpAddress::family)
+                .collect(Collectors.toSet());
     }
 
     /** The interface whose neighbours ask for this address of the host. */

@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.node.host;
 
-import io.weir.linux.net.OwnAddresses;
+import io.weir.config.setup.Network.Held;
 import io.weir.model.Cidr;
 import io.weir.model.Desired;
-import io.weir.model.IpAddress;
 import io.weir.model.Listen;
 import io.weir.model.Proxy;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -21,16 +18,10 @@ public final class HostListeners {
 
     /** The networks of the interfaces by which clients can come, by their names. */
     public static Map<String, Set<Cidr>> networks() {
-        Map<Integer, String> names = HostAddresses.ethernetLinks();
-        Map<String, Set<Cidr>> networks = new HashMap<>();
-        for (OwnAddresses.Held own : OwnAddresses.held()) {
-            IpAddress address = IpAddress.ofBytes(own.address());
-            String name = names.get(own.interfaceIndex());
-            if (name != null && !address.isLinkLocal()) {
-                networks.computeIfAbsent(name, _ -> new HashSet<>()).add(new Cidr(address, own.prefixLength()));
-            }
-        }
-        return networks;
+        return HostAddresses.heldBy(HostAddresses.ethernetLinks()).stream()
+                .filter(held -> !held.address().isLinkLocal())
+                .collect(Collectors.groupingBy(
+                        Held::interfaceName, Collectors.mapping(Held::network, Collectors.toSet())));
     }
 
     /** A proxy with several VIPs becomes one for each. */

@@ -6,7 +6,6 @@ import io.weir.engine.Snapshot.HookStatus;
 import io.weir.model.Desired;
 import io.weir.model.Destination;
 import io.weir.model.Endpoint;
-import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.Mode;
 import io.weir.model.Outage;
@@ -26,107 +25,94 @@ import java.util.stream.Stream;
 /** The settings of this host that stop the traffic of a configuration or of a running node, or let past it what should not be. */
 public final class HostObstacles {
 
-    private HostObstacles() {}
-
-    /** The proxies with their targets, and the host as it is now. */
-    private record Look(Obstacles host, Settings settings, List<Served> proxies, Map<Endpoint, String> paths) {
-
-        static Look at(Settings settings, List<Served> proxies) {
-            return new Look(
-                    Obstacles.ofThisHost(),
-                    settings,
-                    proxies,
-                    HostView.ofKernel().paths(targets(services(proxies.stream()))));
-        }
-
-        /** The services for which this host is a router. */
-        private List<Service> routed() {
-            return services(proxies.stream().filter(served -> served.proxy().option(ProxyOption.MODE) == Mode.NAT));
-        }
-
-        List<String> obstacles(Predicate<String> catchesReplies) {
-            return and(
-                    host.of(services(proxies.stream()), paths, catchesReplies),
-                    ofSources((sources, served) -> sources.of(served.proxy(), served.targets(), catchesReplies)));
-        }
-
-        List<String> forwardingOff(Set<String> attached) {
-            HostAddresses own = HostAddresses.read();
-            Set<Family> families = targets(routed()).stream()
-                    .map(Endpoint::address)
-                    .filter(address -> !own.has(address))
-                    .map(IpAddress::family)
-                    .collect(Collectors.toSet());
-            return Forwarding.ofThisHost().outages(attached, families).stream()
-                    .map(Outage::text)
-                    .toList();
-        }
-
-        /** Warnings if clients reach targets past the listeners, if some cannot be served, or if a failover would end connections. */
-        List<String> risks() {
-            List<String> exposed = settings.guards().protectTargets()
-                    ? List.of()
-                    : host.exposedTargets().of(routed(), paths).stream().toList();
-            return and(
-                    exposed,
-                    ofSources((sources, served) -> sources.risks(served.proxy(), served.targets(), HeldVips::moving)));
-        }
-
-        private List<String> ofSources(BiFunction<SourceObstacles, Served, Stream<String>> finding) {
-            try (RoutesToTargets routes = new RoutesToTargets()) {
-                SourceObstacles sources = new SourceObstacles(settings, HostAddresses.read(), paths, routes::to);
-                return proxies.stream()
-                        .flatMap(served -> finding.apply(sources, served))
-                        .limit(Obstacles.MOST)
-                        .toList();
-            }
-        }
-    }
+    private final Obstacles host = Obstacles.ofThisHost();
+    private final Settings settings;
+    private final List<Served> proxies;
+    private final Map<Endpoint, String> paths;
 
     private record Served(Proxy proxy, Set<Endpoint> targets) {}
 
+    private HostObstacles(Settings settings, List<Served> proxies) {
+        this.settings = settings;
+        this.proxies = proxies;
+        this.paths = HostView.ofKernel().paths(targets(services(proxies.stream())));
+    }
+
+    /** The services for which this host is a router. */
+    private List<Service> routed() {
+        return services(proxies.stream().filter(served -> served.proxy().option(ProxyOption.MODE) == Mode.NAT));
+    }
+
+    private List<String> obstacles(Predicate<String> catchesReplies) {
+        return and(
+                host.of(services(proxies.stream()), paths, catchesReplies),
+                ofSources((sources, served) -> sources.of(served.proxy(), served.targets(), catchesReplies)));
+    }
+
+    /** Warnings: clients can bypass the listeners, some clients cannot be served, or a failover would end connections. */
+    private List<String> risks() {
+        List<String> exposed = settings.guards().protectTargets()
+                ? List.of()
+                : host.exposedTargets().of(routed(), paths).stream().toList();
+        return and(
+                exposed,
+                ofSources((sources, served) -> sources.risks(served.proxy(), served.targets(), HeldVips::moving)));
+    }
+
+    private List<String> ofSources(BiFunction<SourceObstacles, Served, Stream<String>> check) {
+        try (RoutesToTargets routes = new RoutesToTargets()) {
+            SourceObstacles sources = new SourceObstacles(settings, HostAddresses.read(), paths, routes::to);
+            return proxies.stream()
+                    .flatMap(served -> check.apply(sources, served))
+                    .limit(Obstacles.MOST)
+                    .toList();
+        }
+    }
+
     /** Before a start. Host names are not looked up. */
-    public static List<String> before(Desired desired) {
+    public static List<Finding> beforeStart(Desired desired) {
         Set<String> listening = HostListeners.interfaces(desired);
         Predicate<String> catchesReplies = name -> listening.contains(name)
                 || desired.settings()
                         .replyInterfaces()
                         .map(names -> names.contains(name))
                         .orElse(true);
-        Look look = fixed(desired);
-        return and(look.obstacles(catchesReplies), look.risks());
+        HostObstacles check = fixed(desired);
+        return and(Finding.problems(check.obstacles(catchesReplies)), Finding.warnings(check.risks()));
     }
 
-    /** The lines of {@link #before} that stop no traffic. */
+    /** The lines of {@link #beforeStart} that stop no traffic. */
     public static List<String> exposures(Desired desired) {
         return fixed(desired).risks();
     }
 
     /** Of a pinned data path. Host names are not looked up. */
     public static List<String> of(Desired desired, Set<String> attached) {
-        Look look = fixed(desired);
-        return and(look.forwardingOff(attached), look.obstacles(attached::contains));
+        HostObstacles check = fixed(desired);
+        Set<Family> families = HostAddresses.read().remoteFamilies(targets(check.routed()));
+        List<Outage> forwardingOff = Forwarding.ofThisHost().outages(attached, families);
+        return and(forwardingOff.stream().map(Outage::text).toList(), check.obstacles(attached::contains));
     }
 
     /** Of a node that runs, without those that are outages. Never fails. */
     public static List<String> of(Snapshot snapshot) {
-        return found(snapshot, look -> look.obstacles(attached(snapshot)::contains));
+        return found(snapshot, check -> check.obstacles(attached(snapshot)::contains));
     }
 
     /** Of a node that has just started: also what stops no traffic for certain. Never fails. */
     public static List<String> atStart(Snapshot snapshot) {
-        return found(snapshot, look -> and(look.obstacles(attached(snapshot)::contains), look.risks()));
+        return found(snapshot, check -> and(check.obstacles(attached(snapshot)::contains), check.risks()));
     }
 
-    private static List<String> found(Snapshot snapshot, Function<Look, List<String>> finding) {
+    private static List<String> found(Snapshot snapshot, Function<HostObstacles, List<String>> finding) {
         try {
-            return finding.apply(Look.at(snapshot.settings().orElse(Settings.DEFAULT), served(snapshot)));
+            return finding.apply(new HostObstacles(snapshot.settings().orElse(Settings.DEFAULT), served(snapshot)));
         } catch (RuntimeException failed) { // such as too many open files
             return List.of("cannot look for settings of this host that stop traffic: " + failed.getMessage());
         }
     }
 
-    private static List<String> and(List<String> some, List<String> more) {
+    private static <T> List<T> and(List<T> some, List<T> more) {
         return Stream.concat(some.stream(), more.stream()).toList();
     }
 
@@ -144,8 +130,8 @@ public final class HostObstacles {
                 .toList();
     }
 
-    private static Look fixed(Desired desired) {
-        return Look.at(
+    private static HostObstacles fixed(Desired desired) {
+        return new HostObstacles(
                 desired.settings(),
                 HostListeners.resolved(desired.proxies().stream())
                         .map(proxy -> new Served(proxy, fixedTargets(proxy)))

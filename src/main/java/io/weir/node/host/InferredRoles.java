@@ -1,12 +1,11 @@
 package io.weir.node.host;
 
+import io.weir.linux.KernelFile;
 import io.weir.linux.files.TrustedProcess;
 import io.weir.node.vip.KeepalivedFile;
 import io.weir.node.vip.VipWatch;
 import io.weir.policy.VipRole.Told;
-import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -51,15 +50,11 @@ public final class InferredRoles implements VipWatch.Inference {
 
     /** The command line, if it is that of a keepalived. */
     private static Stream<List<String>> keepalived(long pid) {
-        try {
-            String line = Files.readString(Path.of("/proc/" + pid + "/cmdline"), StandardCharsets.ISO_8859_1);
-            List<String> words = List.of(line.split("\0", -1));
-            return words.getFirst().matches("(.*/)?keepalived") && TrustedProcess.is(pid)
-                    ? Stream.of(words)
-                    : Stream.empty();
-        } catch (IOException ended) {
-            return Stream.empty();
-        }
+        List<String> words =
+                List.of(KernelFile.text("/proc/" + pid + "/cmdline").split("\0", -1));
+        return words.getFirst().matches("(.*/)?keepalived") && TrustedProcess.is(pid)
+                ? Stream.of(words)
+                : Stream.empty();
     }
 
     private static Stream<KeepalivedFile> read(Path path) {

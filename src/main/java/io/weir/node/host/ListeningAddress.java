@@ -1,5 +1,7 @@
 package io.weir.node.host;
 
+import io.weir.model.AdminApi;
+import io.weir.model.Cluster;
 import io.weir.model.ControlPlane;
 import io.weir.model.IpAddress;
 import java.io.IOException;
@@ -21,30 +23,19 @@ public record ListeningAddress(String section, String addressKey, String portKey
 
     /** Those that are switched on. */
     public static List<ListeningAddress> of(ControlPlane control) {
+        AdminApi admin = control.adminApi();
+        ControlPlane.Metrics metrics = control.metrics();
+        Cluster cluster = control.cluster();
         List<ListeningAddress> all = new ArrayList<>();
-        if (control.adminApi().enabled()) {
-            all.add(new ListeningAddress(
-                    ":admin-api",
-                    ":bind",
-                    ":port",
-                    control.adminApi().bind(),
-                    control.adminApi().port()));
+        if (admin.enabled()) {
+            all.add(new ListeningAddress(":admin-api", ":bind", ":port", admin.bind(), admin.port()));
         }
-        if (control.metrics().enabled()) {
-            all.add(new ListeningAddress(
-                    ":metrics",
-                    ":bind",
-                    ":port",
-                    control.metrics().bind(),
-                    control.metrics().port()));
+        if (metrics.enabled()) {
+            all.add(new ListeningAddress(":metrics", ":bind", ":port", metrics.bind(), metrics.port()));
         }
-        if (control.cluster().enabled()) {
+        if (cluster.enabled()) {
             all.add(new ListeningAddress(
-                    ":cluster",
-                    ":bind-address",
-                    ":bind-port",
-                    control.cluster().bindAddress(),
-                    control.cluster().bindPort()));
+                    ":cluster", ":bind-address", ":bind-port", cluster.bindAddress(), cluster.bindPort()));
         }
         return all;
     }

@@ -1,25 +1,19 @@
 package io.weir.node.host;
 
-import io.weir.linux.net.NetworkInterfaces;
-import io.weir.linux.net.NetworkLink;
-import io.weir.linux.net.OwnAddresses;
-import io.weir.model.Cidr;
+import io.weir.config.setup.Network.Held;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.Listen;
 import io.weir.model.Protocol;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -35,53 +29,25 @@ public final class Obstacles {
 
     private final Optional<Firewall> firewall;
     private final List<Held> addresses;
-    private final Function<String, String> sysctls;
-
-    /**
-     * @param network the address with the prefix of its link
-     * @param below the interfaces that its own one is stacked on
-     */
-    record Held(String interfaceName, IpAddress address, Cidr network, Set<String> below) {}
+    private final Forwarding kernel;
 
     /** What a proxy listens on, and the targets it sends to. */
     public record Service(Listen listen, Set<Endpoint> targets) {}
 
-    /** @param sysctls values below /proc/sys/net; empty if absent */
-    Obstacles(Optional<Firewall> firewall, List<Held> addresses, Function<String, String> sysctls) {
+    Obstacles(Optional<Firewall> firewall, List<Held> addresses, Forwarding kernel) {
         this.firewall = firewall;
         this.addresses = List.copyOf(addresses);
-        this.sysctls = sysctls;
+        this.kernel = kernel;
     }
 
     /** Reads the settings of the calling thread's network namespace. */
     public static Obstacles ofThisHost() {
-        List<NetworkLink> links = NetworkLink.all();
-        Map<Integer, Set<String>> below = new HashMap<>();
-        links.forEach(link -> link.above(links)
-                .forEach(upper -> below.computeIfAbsent(upper.index(), _ -> new HashSet<>())
-                        .add(link.name())));
-        List<Held> held = new ArrayList<>();
-        for (OwnAddresses.Held own : OwnAddresses.held()) {
-            IpAddress address = IpAddress.ofBytes(own.address());
-            Cidr network = new Cidr(address, own.prefixLength());
-            Set<String> lower = below.getOrDefault(own.interfaceIndex(), Set.of());
-            NetworkInterfaces.name(own.interfaceIndex())
-                    .ifPresent(name -> held.add(new Held(name, address, network, lower)));
-        }
-        return new Obstacles(Firewall.ofThisHost(), held, Obstacles::sysctl);
+        return new Obstacles(Firewall.ofThisHost(), HostAddresses.held(), Forwarding.ofThisHost());
     }
 
     /** What passes the same firewall although it should not. */
     public ExposedTargets exposedTargets() {
         return ExposedTargets.behind(firewall);
-    }
-
-    static String sysctl(String name) {
-        try {
-            return Files.readString(Path.of("/proc/sys/net", name)).strip();
-        } catch (IOException absent) {
-            return "";
-        }
     }
 
     /**
@@ -93,23 +59,24 @@ public final class Obstacles {
     public List<String> of(List<Service> services, Map<Endpoint, String> paths, Predicate<String> catchesReplies) {
         Set<IpAddress> own = new HashSet<>();
         addresses.forEach(held -> own.add(held.address()));
-        return services.stream()
-                .flatMap(service -> service.listen().interfaces().stream()
-                        .flatMap(from -> Stream.concat(
-                                unanswered(service.listen(), from).stream(),
-                                service.targets().stream()
-                                        .sorted()
-                                        .flatMap(target -> target.address().isLoopback()
-                                                        || own.contains(target.address())
-                                                ? dropped(service, arriving(from, service.listen(), target)).stream()
-                                                : Optional.ofNullable(paths.get(target))
-                                                        .filter(catchesReplies.negate())
-                                                        .flatMap(by -> dropped(
-                                                                service, replying(by, service.listen(), from, target)))
-                                                        .stream()))))
-                .distinct()
-                .limit(MOST)
-                .toList();
+        Set<String> found = new LinkedHashSet<>();
+        for (Service service : services) {
+            Listen listen = service.listen();
+            for (String from : listen.interfaces()) {
+                unanswered(listen, from).ifPresent(found::add);
+                for (Endpoint target : new TreeSet<>(service.targets())) {
+                    String by = paths.get(target);
+                    if (found.size() >= MOST) {
+                        break;
+                    } else if (target.address().isLoopback() || own.contains(target.address())) {
+                        dropped(listen, arriving(from, listen, target)).ifPresent(found::add);
+                    } else if (by != null && !catchesReplies.test(by)) {
+                        dropped(listen, replying(by, listen, from, target)).ifPresent(found::add);
+                    }
+                }
+            }
+        }
+        return found.stream().limit(MOST).toList();
     }
 
     /** What to do if the firewall drops the calls of peers that arrive by an interface. */
@@ -117,24 +84,13 @@ public final class Obstacles {
         return droppedInput(
                 "the calls of peers",
                 "tcp dport " + port,
-                new FirewallPacket(
-                        "input",
-                        family,
-                        Protocol.TCP,
-                        from,
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.of(port),
-                        "new"));
+                FirewallPacket.input(family, "tcp", from, Optional.of(port)));
     }
 
     /** What to do if the firewall drops VRRP adverts: then both nodes take the VIPs. */
     public Optional<String> ofAdverts(String from, Family family) {
         return droppedInput(
-                "VRRP adverts",
-                "meta l4proto 112",
-                new FirewallPacket(
-                        "input", family, "vrrp", from, Optional.empty(), Optional.empty(), Optional.empty(), "new"));
+                "VRRP adverts", "meta l4proto 112", FirewallPacket.input(family, "vrrp", from, Optional.empty()));
     }
 
     private Optional<String> droppedInput(String what, String match, FirewallPacket packet) {
@@ -145,7 +101,7 @@ public final class Obstacles {
     }
 
     /** @param what the target's packets, as in "what clients send to the target 127.0.0.1:8080" */
-    private record Need(String what, String rule, Function<Protocol, FirewallPacket> packet) {}
+    private record Need(String what, String rule, Function<String, FirewallPacket> packet) {}
 
     private static Need arriving(String from, Listen listen, Endpoint target) {
         // The data path hands packets for ::1 to lo.
@@ -155,15 +111,11 @@ public final class Obstacles {
         return new Need(
                 "what clients send to the target " + target + " on this host",
                 "iifname \"" + by + "\" PROTOCOL dport " + ports(listen, target) + " accept",
-                protocol -> new FirewallPacket(
-                        "input",
+                protocol -> FirewallPacket.input(
                         target.address().family(),
                         protocol,
                         by,
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.of(target.orPort(listen.port()).port()),
-                        "new"));
+                        Optional.of(target.orPort(listen.port()).port())));
     }
 
     /** The kernel has not seen the packets of the other direction. */
@@ -179,7 +131,7 @@ public final class Obstacles {
                         Optional.of(to),
                         Optional.of(target.orPort(listen.port()).port()),
                         Optional.empty(),
-                        protocol == Protocol.TCP ? "invalid" : "new"));
+                        protocol.equals("tcp") ? "invalid" : "new"));
     }
 
     /** The target's ports as nft takes them. Of several, the packet that is tried has the first. */
@@ -189,18 +141,19 @@ public final class Obstacles {
     }
 
     /** A listener of both protocols often serves only one. So it counts as stopped when both are. */
-    private Optional<String> dropped(Service service, Need need) {
+    private Optional<String> dropped(Listen listen, Need need) {
         Optional<String> chain = Optional.empty();
-        for (Protocol protocol : service.listen().protocols()) {
-            chain = firewall.flatMap(rules -> rules.dropping(need.packet().apply(protocol)));
+        for (Protocol protocol : listen.protocols()) {
+            FirewallPacket packet = need.packet().apply(protocol.name().toLowerCase(Locale.ROOT));
+            chain = firewall.flatMap(rules -> rules.dropping(packet));
             if (chain.isEmpty()) {
                 return Optional.empty();
             }
         }
-        String protocol = service.listen().protocols().contains(Protocol.TCP) ? "tcp" : "udp";
+        String protocol = listen.protocols().contains(Protocol.TCP) ? "tcp" : "udp";
         return chain.map(
                 place -> "the firewall (" + place + ") drops " + need.what() + ": accept it there, as with nft insert"
-                        + " rule " + place + " " + need.rule().replace("PROTOCOL", protocol.toLowerCase(Locale.ROOT)));
+                        + " rule " + place + " " + need.rule().replace("PROTOCOL", protocol));
     }
 
     /**
@@ -217,8 +170,9 @@ public final class Obstacles {
                         held.interfaceName().equals(name) && held.network().contains(vip.get()));
         return Stream.of("all", name)
                 .filter(_ -> isNeighbour)
-                .filter(place ->
-                        sysctls.apply("ipv4/conf/" + place + "/arp_ignore").matches("[1-8]"))
+                .filter(place -> kernel.sysctls()
+                        .apply("ipv4/conf/" + place + "/arp_ignore")
+                        .matches("[1-8]"))
                 .findFirst()
                 .flatMap(place -> addresses.stream()
                         .filter(held -> held.address().equals(vip.get()))
@@ -230,8 +184,9 @@ public final class Obstacles {
     }
 
     /** A device on top of the interface answers for itself, as the macvlan of keepalived does. */
-    private static boolean isAt(Held held, String name, IpAddress address) {
-        return (held.interfaceName().equals(name) || held.below().contains(name))
-                && held.address().equals(address);
+    private boolean isAt(Held held, String name, IpAddress address) {
+        return held.address().equals(address)
+                && (held.interfaceName().equals(name)
+                        || kernel.stacked().apply(name).contains(held.interfaceName()));
     }
 }

@@ -18,8 +18,7 @@ import java.util.zip.CRC32;
  */
 public final class PinLock implements AutoCloseable {
 
-    private static final Path DIRECTORY = OwnFiles.RUN;
-    private static final LockFile FILE = new LockFile(DIRECTORY.resolve("pins.lock"), DIRECTORY.resolve("lock"));
+    private static final LockFile FILE = new LockFile(OwnFiles.RUN.resolve("pins.lock"), OwnFiles.RUN.resolve("lock"));
 
     private final LockFile.Held lock;
 
@@ -35,7 +34,7 @@ public final class PinLock implements AutoCloseable {
         requireOwn(pinPath);
         long position = position(pinPath);
         try {
-            OwnFiles.closeAll(DIRECTORY);
+            OwnFiles.closeAll(OwnFiles.RUN);
             Optional<LockFile.Held> lock = FILE.tryLock(position);
             if (lock.isEmpty()) {
                 throw new IllegalStateException("another weir runs on " + pinPath
@@ -51,11 +50,11 @@ public final class PinLock implements AutoCloseable {
             throw new IllegalStateException(
                     "cannot write " + e.getMessage()
                             + ": run it as root, or give this user the directory with its files" + " (chown -R USER "
-                            + DIRECTORY + ")",
+                            + OwnFiles.RUN + ")",
                     e);
         } catch (IOException e) {
             throw new IllegalStateException(
-                    "cannot lock " + pinPath + ": " + e.getMessage() + "; weir needs to write to " + DIRECTORY, e);
+                    "cannot lock " + pinPath + ": " + e.getMessage() + "; weir needs to write to " + OwnFiles.RUN, e);
         }
     }
 
@@ -75,11 +74,6 @@ public final class PinLock implements AutoCloseable {
         }
     }
 
-    /** The directory where nodes leave files for other processes. */
-    public static Path directory() {
-        return DIRECTORY;
-    }
-
     /** The id of the process that has the lock; empty if none has it. */
     public static Optional<Long> holder(Path pinPath) {
         try {
@@ -90,7 +84,7 @@ public final class PinLock implements AutoCloseable {
     }
 
     /**
-     * The number that stands for a pin path: the byte in the lock file, and part of the names in {@link #directory}.
+     * The number that stands for a pin path: the byte in the lock file, and part of the names in {@link RuntimeFile}.
      */
     public static long position(Path pinPath) {
         CRC32 hash = new CRC32();

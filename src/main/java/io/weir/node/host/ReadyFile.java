@@ -2,11 +2,10 @@ package io.weir.node.host;
 
 import io.weir.dataplane.host.PinDirectory;
 import io.weir.engine.Snapshot;
-import io.weir.linux.bpf.Pins;
-import io.weir.linux.files.OwnFiles;
-import java.io.IOException;
+import io.weir.linux.files.LineFile;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -30,10 +29,7 @@ public final class ReadyFile implements AutoCloseable {
 
     private static final String READY = "ready";
 
-    /** A reason names interfaces or peers. */
-    private static final int MAX_BYTES = 1 << 20;
-
-    private final Path file;
+    private final LineFile file;
     private final Supplier<Snapshot> snapshots;
     private final Supplier<Optional<String>> outOfSync;
     private final Supplier<Optional<String>> standstill;
@@ -53,24 +49,18 @@ public final class ReadyFile implements AutoCloseable {
             Supplier<Optional<String>> outOfSync,
             Supplier<Optional<String>> standstill) {
         this.standstill = standstill;
-        this.file = of(pinPath);
+        this.file = RuntimeFile.READY.of(pinPath);
         this.snapshots = snapshots;
         this.outOfSync = outOfSync;
-        this.written = firstLine(file);
+        this.written = file.text().strip();
         this.wasInSync = written.equals(READY);
         update();
         this.thread = Thread.ofVirtual().name("weir-ready").start(this::run);
     }
 
-    /** The file for a pin path. Its name is simple enough for a shell script to build. */
-    static Path of(Path pinPath) {
-        String name = Pins.canonical(pinPath).toString().substring(1).replace("/", "%2f");
-        return PinLock.directory().resolve("ready").resolve(name);
-    }
-
     /** Whether the present data path was in sync with the peers once. */
     public static boolean saysReady(Path pinPath) {
-        return firstLine(of(pinPath)).equals(READY);
+        return RuntimeFile.READY.of(pinPath).text().strip().equals(READY);
     }
 
     /**
@@ -79,16 +69,7 @@ public final class ReadyFile implements AutoCloseable {
      */
     public static void removeUnlessAttached(Path pinPath) {
         if (!new PinDirectory(pinPath).hasLinks()) {
-            remove(pinPath);
-        }
-    }
-
-    /** Removes the file when the data path is removed. */
-    public static void remove(Path pinPath) {
-        try {
-            OwnFiles.remove(of(pinPath));
-        } catch (IOException e) {
-            LOG.warn("{} stays, although no data path is there any more: {}", of(pinPath), e.toString());
+            RuntimeFile.READY.of(pinPath).remove();
         }
     }
 
@@ -110,8 +91,7 @@ public final class ReadyFile implements AutoCloseable {
             failing = false;
         } catch (RuntimeException broken) {
             if (!failing) {
-                LOG.error(
-                        "{} stays as it is: whether this host is ready for the VIPs cannot be found out", file, broken);
+                LOG.error("cannot determine whether this host is ready; {} is unchanged", file.path(), broken);
             }
             failing = true;
         }
@@ -129,7 +109,9 @@ public final class ReadyFile implements AutoCloseable {
         String text =
                 why.map(cause -> "not-ready " + cause.replaceAll("\\s+", " ")).orElse(READY);
         if (!text.equals(written)) {
-            write(text);
+            if (file.tryWrite(List.of(text), "keepalived does not learn whether this host is ready")) {
+                written = text;
+            }
             why.ifPresentOrElse(
                     cause -> LOG.warn("this host is not ready for the VIPs: {}", cause),
                     () -> LOG.info("this host is ready for the VIPs"));
@@ -151,24 +133,6 @@ public final class ReadyFile implements AutoCloseable {
             return Optional.of("no configuration is applied yet");
         }
         return snapshot.unattached();
-    }
-
-    /** Empty if the file cannot be read. */
-    private static String firstLine(Path file) {
-        try {
-            return OwnFiles.read(file, MAX_BYTES).lines().findFirst().orElse("");
-        } catch (IOException none) {
-            return "";
-        }
-    }
-
-    private void write(String text) {
-        try {
-            OwnFiles.replace(file, text + "\n", OwnFiles.FOR_ALL); // keepalived's scripts may have a user of their own
-            written = text;
-        } catch (IOException e) {
-            LOG.warn("cannot write to {} whether this host is ready: {}", file, e.toString());
-        }
     }
 
     /** Stops the updates. The file stays. */

@@ -3,14 +3,11 @@ package io.weir.node.host;
 
 import io.weir.engine.Scheduler;
 import io.weir.engine.Snapshot;
-import io.weir.linux.files.OwnFiles;
+import io.weir.linux.files.LineFile;
 import io.weir.model.Desired;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -26,48 +23,32 @@ public final class VipFile implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(VipFile.class);
     private static final Duration INTERVAL = Duration.ofMillis(500);
 
-    private final Path file;
+    private final LineFile file;
     private final Supplier<Snapshot> snapshots;
     private final Supplier<Set<String>> nodes;
     private final Scheduler scheduler = new Scheduler();
-    private Optional<List<String>> written = Optional.empty();
-    private boolean hasFailed;
 
     /** @param nodes the own addresses of the cluster's nodes, which must not move */
     public VipFile(Path pinPath, Supplier<Snapshot> snapshots, Supplier<Set<String>> nodes) {
-        this.file = of(pinPath);
+        this.file = RuntimeFile.VIPS.of(pinPath);
         this.snapshots = snapshots;
         this.nodes = nodes;
-        update();
+        try {
+            update();
+        } catch (RuntimeException failed) {
+            LOG.debug("cannot list the VIPs yet; the scheduler retries", failed);
+        }
         scheduler.every("vips", INTERVAL, this::update);
     }
 
-    private static Path of(Path pinPath) {
-        return PinLock.directory()
-                .resolve("vips")
-                .resolve(String.valueOf(ReadyFile.of(pinPath).getFileName()));
-    }
-
     private void update() {
-        try {
-            List<String> lines = snapshots
-                    .get()
-                    .desired()
-                    .filter(desired ->
-                            desired.settings().control().vrrpNotifyFifo().isPresent())
-                    .map(desired -> lines(desired, HostAddresses.read(), nodes.get()))
-                    .orElse(List.of());
-            if (Files.exists(file) ? !written.equals(Optional.of(lines)) : !lines.isEmpty()) {
-                OwnFiles.replace(file, lines, OwnFiles.FOR_ALL);
-                written = Optional.of(lines);
-            }
-            hasFailed = false;
-        } catch (IOException | RuntimeException failed) {
-            if (!hasFailed) {
-                LOG.warn("new VIPs do not reach keepalived until {} can be written: {}", file, failed.toString());
-            }
-            hasFailed = true;
-        }
+        List<String> lines = snapshots
+                .get()
+                .desired()
+                .filter(desired -> desired.settings().control().vrrpNotifyFifo().isPresent())
+                .map(desired -> lines(desired, HostAddresses.read(), nodes.get()))
+                .orElse(List.of());
+        file.update(lines, "new VIPs do not reach keepalived");
     }
 
     /** The /32 that the master has of an address is no network, so both nodes list the same. */
@@ -87,14 +68,6 @@ public final class VipFile implements AutoCloseable {
                                 .map(link -> address + "/" + address.family().bits() + " " + link)
                                 .stream())
                 .toList();
-    }
-
-    public static void remove(Path pinPath) {
-        try {
-            OwnFiles.remove(of(pinPath));
-        } catch (IOException failed) {
-            LOG.warn("{} stays, although no data path is there any more: {}", of(pinPath), failed.toString());
-        }
     }
 
     /** The file stays. */

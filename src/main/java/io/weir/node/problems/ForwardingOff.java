@@ -4,17 +4,16 @@ import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.HookStatus;
 import io.weir.engine.Snapshot.Purpose;
 import io.weir.model.Endpoint;
-import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.Mode;
 import io.weir.model.Outage;
 import io.weir.model.ProxyOption;
 import io.weir.node.host.Forwarding;
 import io.weir.node.host.HostAddresses;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Finds forwarding that is switched off where the proxies need it. Targets on this host need none, and neither do the modes other than NAT. */
@@ -26,19 +25,16 @@ public final class ForwardingOff {
         long others = snapshot.proxies().stream()
                 .filter(status -> status.proxy().option(ProxyOption.MODE) != Mode.NAT)
                 .count();
-        List<IpAddress> targets = others == snapshot.proxies().size()
+        Collection<Endpoint> targets = others == snapshot.proxies().size()
                 ? List.of()
-                : snapshot.targets().values().stream().map(Endpoint::address).toList();
-        Set<Family> families = targets.stream()
-                .filter(address -> !host.has(address))
-                .map(IpAddress::family)
-                .collect(Collectors.toSet());
+                : snapshot.targets().values();
+        Set<Family> families = host.remoteFamilies(targets);
         List<String> listening = attached(snapshot, Purpose.LISTEN);
         List<String> replying = attached(snapshot, Purpose.REPLY);
         List<Outage> outages = forwarding.outages(
                 Stream.concat(listening.stream(), replying.stream()).toList(), families);
         boolean stopsAll = others == 0
-                && targets.stream().noneMatch(host::has)
+                && targets.stream().noneMatch(target -> host.has(target.address()))
                 && families.stream()
                         .allMatch(family -> listening.stream().allMatch(name -> forwarding.isOff(name, family)));
         standstill = outages.stream().filter(_ -> stopsAll).map(Outage::text).findFirst();

@@ -2,6 +2,7 @@ package io.weir.node.reload;
 
 import io.weir.config.ConfigException;
 import io.weir.config.DamagedFile;
+import io.weir.linux.files.LineFile;
 import io.weir.linux.files.OwnFiles;
 import io.weir.model.AdminApi;
 import io.weir.model.IpAddress;
@@ -10,13 +11,12 @@ import io.weir.node.host.PinLock;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A file by which the command line finds the node of a configuration file that has errors now, or that its user may not read. It has
@@ -24,10 +24,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class NodeRecord {
 
-    private static final Logger LOG = LoggerFactory.getLogger(NodeRecord.class);
-
     private static final String SUFFIX = ".node";
-    private static final int MAX_BYTES = 64 << 10;
 
     private NodeRecord() {}
 
@@ -49,13 +46,18 @@ public final class NodeRecord {
         put(values, "read-only-key-file", admin.readOnlyKeyFile());
         put(values, "tls-cert", admin.tls().map(AdminApi.Tls::certificate));
         put(values, "tls-key", admin.tls().map(AdminApi.Tls::key));
+        StringWriter text = new StringWriter();
         try {
-            StringWriter text = new StringWriter();
             values.store(text, null);
-            OwnFiles.replace(beside(ReloadRecord.of(node.pinPath())), text.toString(), OwnFiles.FOR_ALL);
-        } catch (IOException e) {
-            LOG.warn("cannot record which file this node runs: {}", e.toString());
+        } catch (IOException impossible) {
+            throw new UncheckedIOException(impossible);
         }
+        lineFile(beside(ReloadRecord.of(node.pinPath())))
+                .tryWrite(text.toString().lines().toList(), "commands cannot find this node by its file");
+    }
+
+    private static LineFile lineFile(Path path) {
+        return new LineFile(path, OwnFiles.FOR_ALL, 64 << 10);
     }
 
     private static void put(Properties values, String name, Optional<Path> path) {
@@ -86,7 +88,7 @@ public final class NodeRecord {
     private static Optional<NodeLocation> read(Path file, Path source, Optional<String> key) {
         try {
             Properties values = new Properties();
-            values.load(new StringReader(OwnFiles.read(file, MAX_BYTES)));
+            values.load(new StringReader(lineFile(file).text()));
             AdminApi admin = new AdminApi(
                     Boolean.parseBoolean(values.getProperty("enabled")),
                     IpAddress.parse(values.getProperty("bind", "")),
@@ -101,8 +103,7 @@ public final class NodeRecord {
                     .filter(source.toAbsolutePath().normalize()::equals)
                     .flatMap(_ -> path(values, "pin-path"))
                     .map(pins -> new NodeLocation(pins, admin));
-        } catch (IOException | IllegalArgumentException unreadable) {
-            LOG.debug("{} tells nothing", file, unreadable);
+        } catch (IOException | IllegalArgumentException damaged) {
             return Optional.empty();
         }
     }

@@ -203,11 +203,9 @@ public final class Reload {
     }
 
     static String summary(List<Change> changes) {
-        return switch (changes.size()) {
-            case 0 -> "nothing has changed";
-            case 1 -> "1 change";
-            default -> changes.size() + " changes";
-        };
+        return changes.isEmpty()
+                ? "nothing has changed"
+                : changes.size() + (changes.size() == 1 ? " change" : " changes");
     }
 
     private static List<String> lines(List<Change> changes) {

@@ -37,13 +37,16 @@ public final class ReloadRecord {
 
     private ReloadRecord(Path file) {
         this.file = file;
+        this.number = lastNumber(file);
     }
 
     /** Continues the numbers in an existing file. */
     public static ReloadRecord open(Path file) {
-        ReloadRecord record = new ReloadRecord(file);
-        record.number = read(file).map(Entry::number).orElse(0L);
-        return record;
+        return new ReloadRecord(file);
+    }
+
+    static long lastNumber(Path file) {
+        return read(file).map(Entry::number).orElse(0L);
     }
 
     public static Path of(Path pinPath) {

@@ -1,16 +1,13 @@
 package io.weir.node.reload;
 
-import io.weir.linux.ProcessSignals;
+import io.weir.linux.KernelFile;
+import io.weir.linux.Libc;
 import io.weir.node.host.PinLock;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /** Requests a reload from the node on a pin path by SIGHUP, and waits for the result in the node's reload record. */
 public final class ReloadSignal {
@@ -41,8 +38,8 @@ public final class ReloadSignal {
         }
         Path file = ReloadRecord.of(pinPath);
         // A reload with a higher number starts after this line, so it reads the present file.
-        long before = number(file);
-        ProcessSignals.hangUp(node.get().pid());
+        long before = ReloadRecord.lastNumber(file);
+        Libc.hangUp(node.get().pid());
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (System.nanoTime() < deadline) {
             Optional<ReloadRecord.Entry> entry = ReloadRecord.read(file)
@@ -65,14 +62,6 @@ public final class ReloadSignal {
 
     /** Whether a line of the process's status in proc(5) matches. */
     private static boolean hasStatus(long pid, Pattern line) {
-        try (Stream<String> lines = Files.lines(Path.of("/proc", Long.toString(pid), "status"))) {
-            return lines.anyMatch(line.asMatchPredicate());
-        } catch (IOException | UncheckedIOException ended) {
-            return false; // the process has ended; the caller finds out below
-        }
-    }
-
-    private static long number(Path file) {
-        return ReloadRecord.read(file).map(ReloadRecord.Entry::number).orElse(0L);
+        return KernelFile.lines("/proc/" + pid + "/status").stream().anyMatch(line.asMatchPredicate());
     }
 }

@@ -46,11 +46,12 @@ final class InheritedWeights {
 
     /** Adds to the state whatever keeps the shares as the tables have them. */
     static void explain(
-            Image image, Desired desired, Function<String, List<IpAddress>> addresses, StoredState state, long now) {
-        Set<String> checked = desired.proxies().stream()
-                .filter(proxy -> proxy.isChecked(desired.settings()))
-                .map(Proxy::name)
-                .collect(Collectors.toSet());
+            Image image,
+            Desired desired,
+            Set<String> checked,
+            Function<String, List<IpAddress>> addresses,
+            StoredState state,
+            long now) {
         Map<ProxyTarget, CompletableFuture<CheckResult>> results = new TreeMap<>();
         try (HealthChecks checks = new HealthChecks()) {
             takenOut(image, desired, addresses, state, now)

@@ -68,8 +68,8 @@ final class StateFile {
         this.format = format;
     }
 
-    Path path() {
-        return path;
+    LineFile file() {
+        return file;
     }
 
     boolean exists() {

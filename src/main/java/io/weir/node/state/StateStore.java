@@ -5,16 +5,14 @@ import io.weir.engine.Snapshot;
 import io.weir.engine.facts.State;
 import io.weir.engine.image.Image;
 import io.weir.engine.loop.Engine;
-import io.weir.linux.files.OwnFiles;
+import io.weir.linux.KernelFile;
 import io.weir.model.Desired;
 import io.weir.model.IpAddress;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
-import io.weir.node.host.PinLock;
+import io.weir.node.host.RuntimeFile;
 import io.weir.node.host.StateDirectory;
 import io.weir.policy.HealthTrack;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
@@ -68,7 +66,7 @@ public final class StateStore implements AutoCloseable {
             Optional<SharedFacts> cluster) {
         this(
                 StateDirectory.file("state", pinPath),
-                observationsFile(pinPath),
+                RuntimeFile.HEALTH.path(pinPath),
                 new StateFile.Origin(bootId(), name(configuration), isAdopted),
                 engine,
                 cluster);
@@ -86,10 +84,6 @@ public final class StateStore implements AutoCloseable {
         this.wasKept = this.observations.exists();
     }
 
-    private static Path observationsFile(Path pinPath) {
-        return PinLock.directory().resolve("health-%08x".formatted(PinLock.position(pinPath)));
-    }
-
     private static String name(Optional<Path> configuration) {
         return configuration
                 .map(file -> file.toAbsolutePath().normalize().toString())
@@ -98,24 +92,8 @@ public final class StateStore implements AutoCloseable {
 
     /** Without an id, no reboot is noticed, and the configuration file alone decides. */
     private static String bootId() {
-        try {
-            return Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
-        } catch (IOException hidden) {
-            return "unknown";
-        }
-    }
-
-    /** Forgets the health of a data path that was taken off for good. The operator's decisions stay. */
-    public static void forgetHealth(Path pinPath) {
-        remove(observationsFile(pinPath));
-    }
-
-    private static void remove(Path file) {
-        try {
-            OwnFiles.remove(file);
-        } catch (IOException stays) {
-            LOG.warn("cannot remove {}: {}", file, stays.toString());
-        }
+        String id = KernelFile.text("/proc/sys/kernel/random/boot_id");
+        return id.isEmpty() ? "unknown" : id;
     }
 
     /** Whether the pinned data path was left by a version that stored nothing, so that its tables are the only record. */
@@ -134,12 +112,14 @@ public final class StateStore implements AutoCloseable {
         state.addAll(observations.read());
         observations
                 .loss()
-                .ifPresent(_ -> LOG.warn("{} cannot be read: all targets are checked anew", observations.path()));
-        inherited.ifPresent(image -> InheritedWeights.explain(image, desired, addresses, state, engine.now()));
+                .ifPresent(_ -> LOG.warn(
+                        "{} cannot be read: all targets are checked anew",
+                        observations.file().path()));
         Set<String> checked = desired.proxies().stream()
                 .filter(proxy -> proxy.isChecked(desired.settings()))
                 .map(Proxy::name)
                 .collect(Collectors.toSet());
+        inherited.ifPresent(image -> InheritedWeights.explain(image, desired, checked, addresses, state, engine.now()));
         state.health().keySet().removeIf(target -> !checked.contains(target.proxy()));
         // A new data path has sent nothing to a target yet, and must not begin because of an old result.
         state.health().values().removeIf(health -> !isAdopted && health.status() == HealthTrack.Status.HEALTHY);
@@ -221,7 +201,7 @@ public final class StateStore implements AutoCloseable {
     public void close() {
         closed.countDown();
         if (!isStarted && !wasKept) {
-            remove(observations.path());
+            observations.file().remove();
         }
         inTime(this::storeLast);
     }

@@ -98,7 +98,7 @@ class OwnFilesTest {
         Path unfinished = Files.createSymbolicLink(root.resolve("record.new"), victim);
         Files.setAttribute(unfinished, "unix:uid", STRANGER, LinkOption.NOFOLLOW_LINKS);
 
-        OwnFiles.replace(file, List.of("one", "two"), OwnFiles.FOR_OWNER);
+        OwnFiles.replace(file, "one\ntwo\n", OwnFiles.FOR_OWNER);
 
         assertThat(victim).hasContent("as it was");
         assertThat(Files.isSymbolicLink(file)).isFalse();

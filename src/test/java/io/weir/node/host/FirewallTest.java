@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.linux.NetworkNamespace;
 import io.weir.model.IpAddress.Family;
-import io.weir.model.Protocol;
 import io.weir.testing.LabTest;
 import io.weir.testing.Namespaces;
 import java.nio.charset.StandardCharsets;
@@ -19,8 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @LabTest
 class FirewallTest {
 
-    private static final FirewallPacket PACKET = new FirewallPacket(
-            "input", Family.V4, Protocol.TCP, "eth0", Optional.empty(), Optional.empty(), Optional.of(8080), "new");
+    private static final FirewallPacket PACKET = FirewallPacket.input(Family.V4, "tcp", "eth0", Optional.of(8080));
 
     private final Namespaces namespaces = new Namespaces("fw");
 
@@ -136,15 +134,7 @@ class FirewallTest {
     private boolean passes() throws Exception {
         return NetworkNamespace.run(namespaces.path("lb"), Firewall::ofThisHost)
                 .orElseThrow()
-                .passes(new FirewallPacket(
-                        "forward",
-                        Family.V4,
-                        Protocol.TCP,
-                        "eth0",
-                        Optional.of("eth1"),
-                        Optional.empty(),
-                        Optional.empty(),
-                        "new"));
+                .passes(FirewallPacket.forwarded(Family.V4, "eth0", "eth1"));
     }
 
     @Test

@@ -2,13 +2,13 @@ package io.weir.node.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.config.setup.Network.Held;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Listen;
 import io.weir.model.PortRange;
 import io.weir.model.Protocol;
-import io.weir.node.host.Obstacles.Held;
 import io.weir.node.host.Obstacles.Service;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -41,11 +41,11 @@ class ObstaclesTest {
         return new Obstacles(
                 Optional.of(Firewall.parse(CLOSED.getBytes(StandardCharsets.UTF_8))),
                 List.of(held("eth0", "10.0.0.1/24"), held("eth1", "10.1.0.1/24"), held("lo", "10.0.0.80/32")),
-                name -> sysctls.getOrDefault(name, ""));
+                new Forwarding(name -> sysctls.getOrDefault(name, ""), _ -> List.of()));
     }
 
     private static Held held(String name, String address) {
-        return new Held(name, IpAddress.parse(address.split("/")[0]), Cidr.parse(address), Set.of());
+        return new Held(name, IpAddress.parse(address.split("/")[0]), Cidr.parse(address));
     }
 
     private static List<String> of(Listen listen, Endpoint target, boolean catchesReplies) throws IOException {

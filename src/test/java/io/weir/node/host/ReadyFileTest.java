@@ -33,7 +33,7 @@ class ReadyFileTest {
 
     @AfterEach
     void remove() {
-        ReadyFile.remove(pins);
+        RuntimeFile.READY.of(pins).remove();
     }
 
     @Test
@@ -48,7 +48,7 @@ class ReadyFileTest {
         try (ReadyFile _ = new ReadyFile(pins, this::snapshot, () -> outOfSync, () -> standstill)) {
             assertThat(text()).isEqualTo("ready");
         }
-        ReadyFile.remove(pins);
+        RuntimeFile.READY.of(pins).remove();
         try (ReadyFile _ = new ReadyFile(pins, this::snapshot, () -> outOfSync, () -> standstill)) {
             awaitText("not-ready lb-2 is new");
         }
@@ -114,7 +114,7 @@ class ReadyFileTest {
 
     private String text() {
         try {
-            return Files.readString(ReadyFile.of(pins)).strip();
+            return Files.readString(RuntimeFile.READY.path(pins)).strip();
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.linux;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/** Reads files of /proc and /sys. A missing or unreadable file counts as empty. */
+public final class KernelFile {
+
+    private KernelFile() {}
+
+    public static List<String> lines(String path) {
+        try {
+            // Not readString: it starts by reading one byte, and a sysctl returns its value only to the first read.
+            return Files.readAllLines(Path.of(path), StandardCharsets.ISO_8859_1);
+        } catch (IOException absent) {
+            return List.of();
+        }
+    }
+
+    /** Returns the content without the final newline. */
+    public static String text(String path) {
+        return String.join("\n", lines(path));
+    }
+}
