@@ -2,8 +2,8 @@ package io.weir.cluster;
 
 import io.weir.cluster.link.PeerAddress;
 import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
@@ -18,14 +18,7 @@ final class Aliases {
 
     private static final int REMEMBERED = 256;
 
-    private final Map<PeerAddress, Alias> aliases = new LinkedHashMap<>() {
-        private static final long serialVersionUID = 1;
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<PeerAddress, Alias> eldest) {
-            return size() > REMEMBERED;
-        }
-    };
+    private final SequencedMap<PeerAddress, Alias> aliases = new LinkedHashMap<>();
 
     private final PeerAddress self;
     private final Predicate<PeerAddress> isMember;
@@ -43,6 +36,9 @@ final class Aliases {
         aliases.remove(called);
         if (!own.equals(called)) {
             aliases.put(called, new Alias(own, now));
+        }
+        if (aliases.size() > REMEMBERED) {
+            aliases.pollFirstEntry();
         }
     }
 

@@ -121,7 +121,7 @@ final class FlowLinks implements AutoCloseable {
     }
 
     void frame(NodeId peer, byte[] frame) {
-        if (PersistenceFrames.isOne(frame)) {
+        if (PersistenceFrames.isPersistenceFrame(frame)) {
             persistence.ifPresent(exchange -> exchange.receive(frame));
             return;
         }
@@ -132,35 +132,8 @@ final class FlowLinks implements AutoCloseable {
         listener.ifPresent(there -> there.frame(peer, frame));
     }
 
-    /** The link of a route while it is up. */
-    private final class Link implements PeerLink {
-        private final NodeId peer;
-        private final Route route;
-        private final FlowKind holds;
-        private final boolean readsCloseFlags;
-
-        Link(NodeId peer, Route route, FlowKind holds, boolean readsCloseFlags) {
-            this.peer = peer;
-            this.route = route;
-            this.holds = holds;
-            this.readsCloseFlags = readsCloseFlags;
-        }
-
-        @Override
-        public NodeId peer() {
-            return peer;
-        }
-
-        @Override
-        public FlowKind holds() {
-            return holds;
-        }
-
-        @Override
-        public boolean readsCloseFlags() {
-            return readsCloseFlags;
-        }
-
+    /** The replication's view of a route while it is up. */
+    private record Link(NodeId peer, Route route, FlowKind holds, boolean readsCloseFlags) implements PeerLink {
         @Override
         public boolean offer(byte[] frame) {
             return route.up && route.link.map(link -> link.offer(frame)).orElse(false);

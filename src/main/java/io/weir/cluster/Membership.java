@@ -1,6 +1,5 @@
 package io.weir.cluster;
 
-import io.scalecube.cluster.membership.MemberStatus;
 import io.weir.cluster.MessageAllowlist.Sighting;
 import io.weir.cluster.link.DialTarget;
 import io.weir.cluster.link.Identity;
@@ -48,18 +47,13 @@ public final class Membership implements AutoCloseable {
     /** Largest gossip in bytes; each gossip is sent to every node several times. */
     private static final int LARGEST_GOSSIP = 32 << 10;
 
-    /**
-     * Ages arrive late by a round trip. For nodes that started this close together, their boot ids decide which counts
-     * as older.
-     */
-    private static final Duration SIMULTANEOUS = Duration.ofSeconds(5);
-
     private final NodeId self;
     private final UUID boot = UUID.randomUUID();
     private final long started = System.nanoTime();
     private final PeerAddress address;
     private final Roster peers;
-    private final MissingPeers missing;
+    private final PeerSearch search;
+    private final NameClash clash = new NameClash();
     private final Aliases aliases;
     private final Feed<MembershipEvent> events = new Feed<>();
     private final Links links;
@@ -71,9 +65,7 @@ public final class Membership implements AutoCloseable {
     private final MembershipLog log = new MembershipLog(this::nameOf);
     private final GossipQueue gossips = new GossipQueue();
     private final LinkTransport transport;
-    private final IsolationAlarm isolation;
     private volatile Supplier<Identity.Standing> standing = () -> Identity.Standing.UNKNOWN;
-    private volatile Optional<PeerAddress> older = Optional.empty();
     private volatile BiConsumer<NodeId, byte[]> facts = (_, _) -> {};
 
     /**
@@ -90,9 +82,8 @@ public final class Membership implements AutoCloseable {
         this.address = new PeerAddress(AdvertisedAddress.of(settings).toString(), settings.bindPort());
         names.met(identity());
         List<PeerAddress> seeds = others(settings.seeds());
-        this.missing = new MissingPeers(seeds, address);
-        this.aliases = new Aliases(address, this::isPresent);
-        this.isolation = new IsolationAlarm(settings.gossip().pushPull(), started);
+        this.aliases = new Aliases(address, peers::isPresent);
+        this.search = new PeerSearch(seeds, address, aliases, settings.gossip().pushPull());
         this.links = listen(settings, keyring);
         this.flows = new FlowLinks(links);
         this.configs = new ConfigLinks(this, links);
@@ -139,17 +130,7 @@ public final class Membership implements AutoCloseable {
 
     private Identity identity() {
         return new Identity(
-                self,
-                boot,
-                address,
-                Duration.ofNanos(System.nanoTime() - started),
-                true,
-                hostName,
-                true,
-                true,
-                standing.get(),
-                true,
-                true);
+                self, boot, address, Duration.ofNanos(System.nanoTime() - started), hostName, standing.get());
     }
 
     /** @param present what this node tells each caller; must not block */
@@ -180,10 +161,7 @@ public final class Membership implements AutoCloseable {
 
     /** All members, this node included, and the last ones that died or left; sorted by name. */
     public List<Member> members() {
-        List<Member> members = new ArrayList<>();
-        synchronized (peers) {
-            members.addAll(peers.view(System.nanoTime()));
-        }
+        List<Member> members = new ArrayList<>(peers.view(System.nanoTime()));
         members.add(new Member(self, boot, address, Member.State.ALIVE, Duration.ofNanos(System.nanoTime() - started)));
         members.sort(Comparator.comparing(Member::node));
         return List.copyOf(members);
@@ -270,18 +248,14 @@ public final class Membership implements AutoCloseable {
 
     /** Changes the seeds. scalecube may keep asking a removed one until the next start. */
     public void seeds(List<Seed> seeds) {
-        missing.seeds(others(seeds));
+        search.seeds(others(seeds));
     }
 
     /** Stops listing and expecting a node that is dead or has left. Returns false for any other. It can join again. */
     public boolean forget(NodeId node) {
-        Optional<PeerAddress> gone;
-        synchronized (peers) {
-            gone = peers.forget(node);
-        }
-        gone.filter(own -> !isPresent(own)) // a replacement may have the address
-                .ifPresent(
-                        own -> missing.forget(there -> aliases.lastOwner(there).equals(own)));
+        Optional<PeerAddress> gone = peers.forget(node);
+        // A replacement node may have taken over the address.
+        gone.filter(own -> !peers.isPresent(own)).ifPresent(search::forget);
         gone.ifPresent(own -> LOG.info("cluster: {} at {} is forgotten", nameOf(node), own));
         return gone.isPresent();
     }
@@ -301,30 +275,14 @@ public final class Membership implements AutoCloseable {
     }
 
     Optional<PeerAddress> addressOf(NodeId peer) {
-        synchronized (peers) {
-            return peers.address(peer);
-        }
+        return peers.address(peer);
     }
 
     /** Called every second. */
     private List<PeerAddress> missing() {
         change(Roster::expire);
-        checkIsolation();
         log.withoutForwardSecrecy(links.withoutForwardSecrecy());
-        return missing.next(there -> aliases.leadsToMember(there, System.nanoTime()));
-    }
-
-    private void checkIsolation() {
-        boolean found = present().size() > 1;
-        switch (isolation.update(!found && !missing.seeds().isEmpty(), System.nanoTime())) {
-            case ALONE -> alone().ifPresent(log::alone);
-            case OVER -> {
-                if (found) {
-                    log.foundOthers();
-                }
-            }
-            case NONE -> {}
-        }
+        return search.next(present().size() > 1, links);
     }
 
     /**
@@ -332,32 +290,11 @@ public final class Membership implements AutoCloseable {
      * if it has peers or no seeds.
      */
     public Optional<String> alone() {
-        return Optional.of(missing.seeds().stream()
-                        .map(seed -> seed + " ("
-                                + links.failure(seed, LinkKind.CONTROL).orElse("no answer") + ")")
-                        .collect(Collectors.joining(", ")))
-                .filter(seeds -> isolation.isRaised() && !seeds.isEmpty())
-                .map(seeds -> "no seed answers: " + seeds + "; this node is alone until one does");
-    }
-
-    private boolean isPresent(PeerAddress there) {
-        synchronized (peers) {
-            return peers.isPresent(there);
-        }
+        return search.alone(links);
     }
 
     private void seen(Sighting sighting) {
-        UUID member;
-        try {
-            member = UUID.fromString(sighting.member().id());
-        } catch (IllegalArgumentException nobody) {
-            return;
-        }
-        if (sighting.status() == MemberStatus.SUSPECT) {
-            change((all, now) -> all.suspect(member, sighting.incarnation(), now));
-        } else if (sighting.status() == MemberStatus.ALIVE) {
-            change((all, now) -> all.alive(member, sighting.incarnation(), now));
-        }
+        change((roster, now) -> roster.seen(sighting, now));
     }
 
     private void change(BiFunction<Roster, Long, List<MembershipEvent>> change) {
@@ -384,21 +321,6 @@ public final class Membership implements AutoCloseable {
         events.tell(event);
     }
 
-    private synchronized void resolveNameClash(Identity other) {
-        if (!isYoungerThan(other)) {
-            log.younger(other);
-        } else if (older.isEmpty()) {
-            older = Optional.of(other.address());
-            log.older(other);
-            Thread.ofVirtual().name("weir-cluster-out").start(this::withdraw);
-        }
-    }
-
-    private boolean isYoungerThan(Identity other) {
-        Duration more = other.age().minus(identity().age());
-        return more.abs().compareTo(SIMULTANEOUS) > 0 ? more.isPositive() : boot.compareTo(other.boot()) > 0;
-    }
-
     private void withdraw() {
         swim.close();
         flows.close();
@@ -406,7 +328,7 @@ public final class Membership implements AutoCloseable {
 
     /** Address of an older node with this node's name. This node is out of the cluster until it is restarted. */
     public Optional<PeerAddress> olderNamesake() {
-        return older;
+        return clash.older();
     }
 
     /** Leaves the cluster and stops. */
@@ -444,9 +366,7 @@ public final class Membership implements AutoCloseable {
         /** Facts and flows are identified by the node's name, so they are accepted only from the node that holds it. */
         @Override
         public boolean accepts(LinkKind kind, Identity peer) {
-            synchronized (peers) {
-                return kind == LinkKind.CONTROL || !peers.isTaken(peer.node(), peer.boot(), peer.address());
-            }
+            return kind == LinkKind.CONTROL || !peers.isTaken(peer.node(), peer.boot(), peer.address());
         }
 
         @Override
@@ -455,24 +375,21 @@ public final class Membership implements AutoCloseable {
                 names.met(answering);
             }
             aliases.answered(called, answering.address(), System.nanoTime());
-            synchronized (peers) {
-                return peers.judge(called, answering.node(), answering.address());
-            }
+            return peers.judge(called, answering.node(), answering.address());
         }
 
         @Override
         public boolean admit(Identity peer) {
             if (peer.node().equals(self)) {
-                resolveNameClash(peer);
+                if (clash.mustLeave(identity(), peer)) {
+                    Thread.ofVirtual().name("weir-cluster-out").start(Membership.this::withdraw);
+                }
                 return false;
             }
             names.met(peer);
             configs.met(peer);
-            missing.met(peer.address());
-            missing.expect(there -> aliases.lastOwner(there).equals(peer.address()));
-            synchronized (peers) {
-                peers.met(peer.node(), peer.boot(), peer.address());
-            }
+            search.met(peer.address());
+            peers.met(peer.node(), peer.boot(), peer.address());
             return true;
         }
 

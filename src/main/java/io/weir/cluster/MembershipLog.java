@@ -1,9 +1,6 @@
 package io.weir.cluster;
 
-import io.weir.cluster.link.Identity;
-import io.weir.model.LogPause;
 import io.weir.model.NodeId;
-import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
@@ -15,7 +12,6 @@ final class MembershipLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(MembershipLog.class);
 
-    private final LogPause namesake = new LogPause(Duration.ofMinutes(1), System::nanoTime);
     private final Set<NodeId> old = ConcurrentHashMap.newKeySet();
     private final Function<NodeId, String> names;
 
@@ -54,30 +50,5 @@ final class MembershipLog {
                         names.apply(peer));
             }
         }
-    }
-
-    void alone(String why) {
-        LOG.warn("cluster: {}", why);
-    }
-
-    void foundOthers() {
-        LOG.info("cluster: this node is not alone any more");
-    }
-
-    /** Logged at most once a minute, because the other node connects every second. */
-    void younger(Identity other) {
-        namesake.write(more -> LOG.warn(
-                "cluster: the node at {} is called {} as this one, which was there before it: it has to stay out{}",
-                other.address(),
-                other.node(),
-                more));
-    }
-
-    void older(Identity other) {
-        LOG.error(
-                "cluster: the node at {} is called {} as this one and was there before it: this node takes no part. Give it"
-                        + " another :node-id, or with \"auto\" remove the file that keeps it, and start it again",
-                other.address(),
-                other.node());
     }
 }

@@ -85,31 +85,31 @@ final class MessageAllowlist {
     private MessageAllowlist() {}
 
     private static Class<?> hidden(String name) {
+        return reflect(name, () -> Class.forName(PACKAGE + name));
+    }
+
+    private interface Reflection<T> {
+        T get() throws ReflectiveOperationException;
+    }
+
+    private static <T> T reflect(Object subject, Reflection<T> access) {
         try {
-            return Class.forName(PACKAGE + name);
-        } catch (ClassNotFoundException e) {
-            throw new IllegalStateException("this version of scalecube has no " + name, e);
+            return access.get();
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("incompatible version of scalecube: cannot access " + subject, e);
         }
     }
 
     private static Constructor<?> constructor(Class<?> type) {
-        try {
-            Constructor<?> constructor = type.getDeclaredConstructor();
-            constructor.setAccessible(true);
-            return constructor;
-        } catch (NoSuchMethodException e) {
-            throw new IllegalStateException("this version of scalecube has another " + type, e);
-        }
+        Constructor<?> constructor = reflect(type, () -> type.getDeclaredConstructor());
+        constructor.setAccessible(true);
+        return constructor;
     }
 
     private static Method getter(String name) {
-        try {
-            Method method = RECORD.getDeclaredMethod(name);
-            method.setAccessible(true);
-            return method;
-        } catch (NoSuchMethodException e) {
-            throw new IllegalStateException("this version of scalecube has another " + RECORD, e);
-        }
+        Method method = reflect(name, () -> RECORD.getDeclaredMethod(name));
+        method.setAccessible(true);
+        return method;
     }
 
     /** The member state in an object, if it is one. */
@@ -117,12 +117,10 @@ final class MessageAllowlist {
         if (value.getClass() != RECORD) {
             return Optional.empty();
         }
-        try {
-            return Optional.of(new Sighting((Member) MEMBER.invoke(value), (MemberStatus) STATUS.invoke(value), (int)
-                    INCARNATION.invoke(value)));
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("this version of scalecube has another " + RECORD, e);
-        }
+        return Optional.of(reflect(
+                RECORD,
+                () -> new Sighting((Member) MEMBER.invoke(value), (MemberStatus) STATUS.invoke(value), (int)
+                        INCARNATION.invoke(value))));
     }
 
     /** The number of the object's class; empty if it does not write itself. */
@@ -135,11 +133,8 @@ final class MessageAllowlist {
         if (number < 0 || number >= CONSTRUCTORS.size()) {
             throw new IllegalArgumentException("no class has the number " + number);
         }
-        try {
-            return (Externalizable) CONSTRUCTORS.get(number).newInstance();
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("this version of scalecube has another " + OWN_FORM.get(number), e);
-        }
+        return reflect(OWN_FORM.get(number), () ->
+                (Externalizable) CONSTRUCTORS.get(number).newInstance());
     }
 
     static Optional<Integer> constantNumber(Object value) {

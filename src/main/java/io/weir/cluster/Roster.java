@@ -116,7 +116,7 @@ final class Roster {
     }
 
     /** A node has completed a handshake, on an incoming or outgoing connection. */
-    void met(NodeId node, UUID boot, PeerAddress address) {
+    synchronized void met(NodeId node, UUID boot, PeerAddress address) {
         Optional.ofNullable(holders.get(node))
                 .filter(start -> start.address.equals(address))
                 .ifPresent(start -> start.followed = !start.boot.equals(boot));
@@ -157,7 +157,7 @@ final class Roster {
     }
 
     /** Removes a node that is dead or has left, and returns its address. Empty for a member or an unknown node. */
-    Optional<PeerAddress> forget(NodeId node) {
+    synchronized Optional<PeerAddress> forget(NodeId node) {
         Optional<Start> gone = Optional.ofNullable(holders.get(node)).filter(start -> !start.state.isPresent());
         gone.ifPresent(_ -> holders.remove(node));
         return gone.map(start -> start.address);
@@ -169,6 +169,21 @@ final class Roster {
                 .sorted(Comparator.comparingLong(start -> start.since))
                 .toList();
         gone.stream().limit(Math.max(0, gone.size() - GONE)).forEach(start -> holders.remove(start.node));
+    }
+
+    /** Applies a member's state that scalecube has reported. */
+    List<MembershipEvent> seen(MessageAllowlist.Sighting sighting, long now) {
+        UUID boot;
+        try {
+            boot = UUID.fromString(sighting.member().id());
+        } catch (IllegalArgumentException notABootId) {
+            return List.of();
+        }
+        return switch (sighting.status()) {
+            case SUSPECT -> suspect(boot, sighting.incarnation(), now);
+            case ALIVE -> alive(boot, sighting.incarnation(), now);
+            default -> List.of();
+        };
     }
 
     /** @param incarnation the member's own counter, raised each time it refutes a suspicion */
@@ -204,14 +219,14 @@ final class Roster {
     }
 
     /** The node's address; empty if it is not a member. */
-    Optional<PeerAddress> address(NodeId node) {
+    synchronized Optional<PeerAddress> address(NodeId node) {
         return Optional.ofNullable(holders.get(node))
                 .filter(start -> start.state.isPresent())
                 .map(start -> start.address);
     }
 
     /** Whether another living node holds the name. A restarted process at the same address may use it at once. */
-    boolean isTaken(NodeId node, UUID boot, PeerAddress address) {
+    synchronized boolean isTaken(NodeId node, UUID boot, PeerAddress address) {
         return Optional.ofNullable(holders.get(node))
                 .filter(start -> start.state.isPresent() && !start.boot.equals(boot) && !start.address.equals(address))
                 .isPresent();
@@ -223,7 +238,7 @@ final class Roster {
      *
      * @param own address that the answering node says it has
      */
-    Answer judge(PeerAddress called, NodeId node, PeerAddress own) {
+    synchronized Answer judge(PeerAddress called, NodeId node, PeerAddress own) {
         Optional<PeerAddress> known = address(node);
         if (own.equals(called) || known.equals(Optional.of(called))) {
             return Answer.WANTED;
@@ -235,13 +250,13 @@ final class Roster {
     }
 
     /** Whether a member has this address. */
-    boolean isPresent(PeerAddress address) {
+    synchronized boolean isPresent(PeerAddress address) {
         return holders.values().stream().anyMatch(start -> start.state.isPresent() && start.address.equals(address))
                 || waiting.values().stream().anyMatch(start -> start.address.equals(address));
     }
 
     /** All nodes, sorted by name. */
-    List<Member> view(long now) {
+    synchronized List<Member> view(long now) {
         return holders.values().stream()
                 .map(start -> new Member(
                         start.node, start.boot, start.address, start.state, Duration.ofNanos(now - start.since)))

@@ -60,7 +60,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
                 settings.sync(),
                 settings.gossip().pushPull(),
                 new MembershipNetwork(),
-                new EngineFactListener(self, this::nameOf, news -> engine.accept(news), new ChecksProxy()),
+                new EngineFactListener(self, this::nameOf, news -> engine.accept(news), () -> checks),
                 new Random(),
                 readClock());
     }
@@ -75,19 +75,6 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         @Override
         public boolean send(NodeId peer, byte[] frame) {
             return membership.map(peers -> peers.sendFacts(peer, frame)).orElse(false);
-        }
-    }
-
-    /** Has no checks before {@link #start}. */
-    private final class ChecksProxy implements LocalChecks {
-        @Override
-        public void checkAnew(Set<ProxyTarget> targets) {
-            checks.checkAnew(targets);
-        }
-
-        @Override
-        public void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {
-            checks.checkedElsewhere(targets);
         }
     }
 
@@ -190,7 +177,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
     private void configure(Snapshot snapshot) {
         snapshot.settings()
                 .map(settings -> settings.control().drains().checkInterval())
-                .ifPresent(interval -> runLocked(() -> exchange.drainCountInterval(interval)));
+                .ifPresent(interval -> runLocked(() -> exchange.drains().drainCountInterval(interval)));
         if (snapshot.settings().isEmpty() || snapshot.hasProxiesOf(seen)) {
             return;
         }
@@ -231,7 +218,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
 
     @Override
     public void counted(Map<ProxyTarget, Long> remaining) {
-        runLocked(() -> exchange.counted(remaining));
+        runLocked(() -> exchange.drains().counted(remaining));
     }
 
     /**
@@ -246,7 +233,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
 
     /** @param held whether this node holds flows of a peer that no node is known to have claimed */
     public void unclaimedFlows(Predicate<NodeId> held) {
-        runLocked(() -> exchange.unclaimedFlows(held));
+        runLocked(() -> exchange.drains().unclaimedFlows(held));
     }
 
     /** Sets the checks of all configured targets; peers may make some of them. */

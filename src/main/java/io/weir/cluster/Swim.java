@@ -3,6 +3,7 @@ package io.weir.cluster;
 import io.scalecube.cluster.ClusterConfig;
 import io.scalecube.cluster.ClusterImpl;
 import io.scalecube.cluster.ClusterMessageHandler;
+import io.scalecube.cluster.metadata.MetadataCodec;
 import io.scalecube.cluster.transport.api.Message;
 import io.weir.cluster.link.PeerAddress;
 import io.weir.model.Cluster.Detection;
@@ -10,6 +11,8 @@ import io.weir.model.Cluster.Gossip;
 import io.weir.model.NodeId;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.UUID;
@@ -147,6 +150,19 @@ final class Swim implements AutoCloseable {
             cluster.onShutdown().block(goodbye);
         } catch (IllegalStateException notInTime) {
             LOG.debug("cluster: goodbye was said to some", notInTime);
+        }
+    }
+
+    /** Encodes the metadata that scalecube fetches from each member: the node's name. */
+    static final class NameCodec implements MetadataCodec {
+        @Override
+        public Object deserialize(ByteBuffer buffer) {
+            return StandardCharsets.US_ASCII.decode(buffer).toString();
+        }
+
+        @Override
+        public ByteBuffer serialize(Object metadata) {
+            return ByteBuffer.wrap(String.valueOf(metadata).getBytes(StandardCharsets.US_ASCII));
         }
     }
 

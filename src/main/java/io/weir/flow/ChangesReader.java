@@ -1,5 +1,7 @@
 package io.weir.flow;
 
+import static io.weir.flow.Frames.require;
+
 import io.weir.flow.ChangesWriter.Listener;
 import io.weir.model.DirectReturn;
 import io.weir.model.Endpoint;
@@ -8,13 +10,9 @@ import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
 import io.weir.model.TranslatedSource;
 import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /** Reads the body that {@link ChangesWriter} writes. */
@@ -26,45 +24,29 @@ final class ChangesReader {
     private ChangesReader() {}
 
     static List<FlowFrame.Change> read(ByteBuffer frame) {
-        List<Listener> listeners = all(frame, ChangesReader::listener);
-        List<Endpoint> targets = all(frame, ChangesReader::target);
-        return all(frame, bytes -> change(bytes, listeners, targets));
-    }
-
-    private static <T> List<T> all(ByteBuffer frame, Function<ByteBuffer, T> one) {
-        int count = unsigned(frame.getShort());
-        // Each element has at least seven bytes, so a false count cannot make this list large.
-        List<T> read = new ArrayList<>(Math.min(count, frame.remaining() / 7));
-        for (int i = 0; i < count; i++) {
-            read.add(one.apply(frame));
-        }
-        return read;
+        List<Listener> listeners = Frames.list(frame, ChangesReader::listener);
+        List<Endpoint> targets = Frames.list(frame, ChangesReader::target);
+        return Frames.list(frame, bytes -> change(bytes, listeners, targets));
     }
 
     private static Listener listener(ByteBuffer frame) {
-        int bits = bits(frame, ChangesWriter.UDP | ChangesWriter.V6);
-        Flow.Peer vip = new Flow.Peer(address(frame, (bits & ChangesWriter.V6) != 0), unsigned(frame.getShort()));
-        String proxy = name(frame);
-        if (!PROXY.matcher(proxy).matches()) {
-            throw new MalformedFlowFrameException("no proxy has such a name");
-        }
+        int bits = Frames.flags(frame, ChangesWriter.UDP | ChangesWriter.V6);
+        Flow.Peer vip = new Flow.Peer(address(frame, (bits & ChangesWriter.V6) != 0), frame.getChar());
+        String proxy = Frames.text(frame, 255);
+        require(PROXY.matcher(proxy).matches(), "invalid proxy name");
         return new Listener((bits & ChangesWriter.UDP) != 0 ? Protocol.UDP : Protocol.TCP, vip, proxy);
     }
 
     private static Endpoint target(ByteBuffer frame) {
-        int bits = bits(frame, ChangesWriter.V6);
+        int bits = Frames.flags(frame, ChangesWriter.V6);
         IpAddress address = address(frame, (bits & ChangesWriter.V6) != 0);
-        int port = unsigned(frame.getShort());
-        String zone = name(frame);
-        try {
-            return new Endpoint(address, zone.isEmpty() ? Optional.empty() : Optional.of(zone), port);
-        } catch (IllegalArgumentException refused) {
-            throw new MalformedFlowFrameException("no target is like that: " + refused.getMessage());
-        }
+        int port = frame.getChar();
+        String zone = Frames.text(frame, 255);
+        return new Endpoint(address, zone.isEmpty() ? Optional.empty() : Optional.of(zone), port);
     }
 
     private static FlowFrame.Change change(ByteBuffer frame, List<Listener> listeners, List<Endpoint> targets) {
-        int bits = bits(
+        int bits = Frames.flags(
                 frame,
                 ChangesWriter.CLOSED
                         | ChangesWriter.SPLICED
@@ -72,10 +54,10 @@ final class ChangesReader {
                         | ChangesWriter.DIRECT
                         | ChangesWriter.TUNNEL
                         | ChangesWriter.CLOSE_FLAGS);
-        Listener listener = place(listeners, frame);
-        Endpoint target = place(targets, frame);
+        Listener listener = byIndex(listeners, frame);
+        Endpoint target = byIndex(targets, frame);
         IpAddress client = address(frame, listener.vip().address().family() == IpAddress.Family.V6);
-        Flow.Peer peer = new Flow.Peer(client, unsigned(frame.getShort()));
+        Flow.Peer peer = new Flow.Peer(client, frame.getChar());
         return new FlowFrame.Change(
                 (bits & ChangesWriter.CLOSED) == 0,
                 new FlowRecord(
@@ -93,10 +75,10 @@ final class ChangesReader {
     }
 
     private static CloseFlags closeFlags(ByteBuffer frame, Listener listener) {
-        CloseFlags flags = new CloseFlags(bits(frame, CloseFlags.ALL));
-        if (flags.isEmpty() || listener.protocol() != Protocol.TCP) {
-            throw new MalformedFlowFrameException("a flow's close flags are empty, or it is not TCP");
-        }
+        CloseFlags flags = new CloseFlags(Frames.flags(frame, CloseFlags.ALL));
+        require(
+                !flags.isEmpty() && listener.protocol() == Protocol.TCP,
+                "close flags are empty, or the flow is not TCP");
         return flags;
     }
 
@@ -104,48 +86,29 @@ final class ChangesReader {
         if ((bits & (ChangesWriter.DIRECT | ChangesWriter.TUNNEL)) == 0) {
             return Optional.empty();
         }
-        if ((bits & (ChangesWriter.DIRECT | ChangesWriter.SPLICED | ChangesWriter.TRANSLATED))
-                != ChangesWriter.DIRECT) {
-            throw new MalformedFlowFrameException("a flow has parts of two modes");
-        }
+        int modes = bits & (ChangesWriter.DIRECT | ChangesWriter.SPLICED | ChangesWriter.TRANSLATED);
+        require(modes == ChangesWriter.DIRECT, "a flow has flags of two modes");
         return Optional.of(
-                (bits & ChangesWriter.TUNNEL) == 0
-                        ? DirectReturn.BY_MAC
-                        : DirectReturn.tunnel(unsigned(frame.getShort())));
+                (bits & ChangesWriter.TUNNEL) == 0 ? DirectReturn.BY_MAC : DirectReturn.tunnel(frame.getChar()));
     }
 
     private static TranslatedSource source(ByteBuffer frame, IpAddress client) {
-        Flow.Peer source =
-                new Flow.Peer(address(frame, client.family() == IpAddress.Family.V6), unsigned(frame.getShort()));
-        if (source.port() == 0) {
-            throw new MalformedFlowFrameException("a translated source has no port");
-        }
+        Flow.Peer source = new Flow.Peer(address(frame, client.family() == IpAddress.Family.V6), frame.getChar());
+        require(source.port() != 0, "a translated source has no port");
         return new TranslatedSource(source, false);
     }
 
     private static Flow.Splice splice(ByteBuffer frame, Listener listener) {
         int offset = frame.getInt();
         int scales = frame.get() & 0xff;
-        if (scales == 0 || listener.protocol() != Protocol.TCP) {
-            throw new MalformedFlowFrameException("a spliced flow has no scales, or is not TCP");
-        }
+        require(scales != 0 && listener.protocol() == Protocol.TCP, "a spliced flow has no scales, or is not TCP");
         return new Flow.Splice(offset, scales);
     }
 
-    private static <T> T place(List<T> things, ByteBuffer frame) {
-        int place = unsigned(frame.getShort());
-        if (place >= things.size()) {
-            throw new MalformedFlowFrameException("it names number " + place + " of " + things.size());
-        }
-        return things.get(place);
-    }
-
-    private static int bits(ByteBuffer frame, int known) {
-        int bits = frame.get();
-        if ((bits & ~known) != 0) {
-            throw new MalformedFlowFrameException("bits " + bits + " are not known here");
-        }
-        return bits;
+    private static <T> T byIndex(List<T> list, ByteBuffer frame) {
+        int index = frame.getChar();
+        require(index < list.size(), "listener or target index is out of range");
+        return list.get(index);
     }
 
     private static IpAddress address(ByteBuffer frame, boolean v6) {
@@ -154,24 +117,7 @@ final class ChangesReader {
                 : new IpAddress(IpAddress.Family.V4, 0, frame.getInt() & 0xffff_ffffL);
     }
 
-    private static String name(ByteBuffer frame) {
-        byte[] bytes = new byte[frame.get() & 0xff];
-        frame.get(bytes);
-        try {
-            return StandardCharsets.UTF_8
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(bytes))
-                    .toString();
-        } catch (CharacterCodingException broken) {
-            throw new MalformedFlowFrameException("a name is no UTF-8");
-        }
-    }
-
     private static Duration millis(ByteBuffer frame) {
         return Duration.ofMillis(frame.getInt() & 0xffff_ffffL);
-    }
-
-    private static int unsigned(short word) {
-        return word & 0xffff;
     }
 }

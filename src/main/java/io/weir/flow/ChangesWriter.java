@@ -5,7 +5,6 @@ import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -38,7 +37,7 @@ final class ChangesWriter {
     static final int CLOSE_FLAGS = 32;
 
     /** Bytes of a frame: the most that a link of any version takes. A peer applies it in about ten milliseconds. */
-    static final int LIMIT = 65_536;
+    static final int LIMIT = PeerLink.MAX_FRAME;
 
     private static final int MOST = 65_535;
 
@@ -155,7 +154,7 @@ final class ChangesWriter {
                 .put((byte) ((listener.protocol() == Protocol.UDP ? UDP : 0) | family(address)))
                 .put(address.bytes())
                 .putShort((short) listener.vip().port());
-        name(listenerBytes, listener.proxy());
+        Frames.putText(listenerBytes, listener.proxy());
     }
 
     private void write(Endpoint target) {
@@ -163,7 +162,7 @@ final class ChangesWriter {
                 .put((byte) family(target.address()))
                 .put(target.address().bytes())
                 .putShort((short) target.port());
-        name(targetBytes, target.zone().orElse(""));
+        Frames.putText(targetBytes, target.zone().orElse(""));
     }
 
     private static int directBits(FlowRecord flow) {
@@ -182,11 +181,6 @@ final class ChangesWriter {
 
     private static int family(IpAddress address) {
         return address.family() == IpAddress.Family.V6 ? V6 : 0;
-    }
-
-    private static void name(ByteBuffer to, String name) {
-        byte[] bytes = name.getBytes(StandardCharsets.UTF_8);
-        to.put((byte) bytes.length).put(bytes);
     }
 
     private static int millis(Duration time) {

@@ -172,7 +172,7 @@ final class FlowExchange {
     }
 
     void configured() {
-        incoming.values().forEach(peer -> peer.flows().configured());
+        incoming.values().forEach(peer -> peer.flows().requests().configured());
     }
 
     /** Compares digests with all peers now, in both directions. */
@@ -193,7 +193,7 @@ final class FlowExchange {
                 case FlowFrame.Answer answer ->
                     Optional.ofNullable(outgoing.get(peer)).ifPresent(stream -> stream.receive(answer, now));
             }
-        } catch (MalformedFlowFrameException broken) {
+        } catch (Frames.MalformedException broken) {
             malformed++;
             incoming(peer).requestRestart(now);
             Optional.ofNullable(outgoing.get(peer)).ifPresent(stream -> stream.restart(now));
@@ -272,7 +272,7 @@ final class FlowExchange {
                     .toList();
             if (!peers.isEmpty() || sync.isEmpty() && now - syncEnded >= VERIFY_NANOS) {
                 stopSync();
-                sync = Optional.of(TableSync.begin(own, carried, peers, now));
+                sync = Optional.of(new TableSync(own, carried, peers, now));
             }
         }
         if (sync.isPresent() && !sync.get().step(now)) {

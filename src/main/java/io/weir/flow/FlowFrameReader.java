@@ -1,7 +1,7 @@
 package io.weir.flow;
 
-import io.weir.model.Plural;
-import java.nio.BufferUnderflowException;
+import static io.weir.flow.Frames.require;
+
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.List;
@@ -20,26 +20,15 @@ final class FlowFrameReader {
         return version >= FlowFrameWriter.VERSION && version <= FlowFrameWriter.NEWEST_VERSION;
     }
 
-    /** @throws MalformedFlowFrameException if no writer of this version can have written it */
+    /** @throws Frames.MalformedException if the frame is invalid */
     static FlowFrame read(byte[] bytes) {
-        ByteBuffer frame = ByteBuffer.wrap(bytes);
-        try {
+        return Frames.parse(bytes, frame -> {
             int version = frame.get();
-            if (!isKnown(version)) {
-                throw new MalformedFlowFrameException("version " + version + " is not known here");
-            }
+            require(isKnown(version), "unknown version");
             FlowFrame read = body(FlowFrameType.ofNumber(frame.get()), frame);
-            if (frame.hasRemaining()) {
-                throw new MalformedFlowFrameException(
-                        Plural.of(frame.remaining(), "byte is", "bytes are") + " too many");
-            }
-            if (versionOf(read) != version) {
-                throw new MalformedFlowFrameException("its content is not of version " + version);
-            }
+            require(versionOf(read) == version, "the content does not match the version");
             return read;
-        } catch (BufferUnderflowException tooShort) {
-            throw new MalformedFlowFrameException("it ends too early, after " + Plural.of(bytes.length, "byte"));
-        }
+        });
     }
 
     private static int versionOf(FlowFrame frame) {
@@ -60,7 +49,7 @@ final class FlowFrameReader {
             case SUM -> new FlowFrame.Sum(head, digest(frame));
             case BUCKET_SUMS -> sums(head, frame);
             case SILENCE -> silence(head);
-            case ACK -> new FlowFrame.Ack(plain(head).stream(), head.number());
+            case ACK -> new FlowFrame.Ack(untimed(head).stream(), head.number());
             case DIFFER -> new FlowFrame.Differ(unnumbered(head).stream());
             case ASK -> new FlowFrame.Ask(unnumbered(head).stream(), buckets(frame));
             case AGAIN -> new FlowFrame.Again(unnumbered(head).stream());
@@ -68,23 +57,17 @@ final class FlowFrameReader {
     }
 
     private static FlowFrame.Silence silence(FlowFrame.Head head) {
-        if (!head.equals(FlowFrame.Silence.FRAME.head())) {
-            throw new MalformedFlowFrameException("silence is of a stream, or has a number or a clock");
-        }
+        require(head.equals(FlowFrame.Silence.FRAME.head()), "the header of SILENCE is not zero");
         return FlowFrame.Silence.FRAME;
     }
 
     private static FlowFrame.Head unnumbered(FlowFrame.Head head) {
-        if (head.number() != 0) {
-            throw new MalformedFlowFrameException("an answer about no frame has the number " + head.number());
-        }
-        return plain(head);
+        require(head.number() == 0, "an answer other than ACK has a frame number");
+        return untimed(head);
     }
 
-    private static FlowFrame.Head plain(FlowFrame.Head head) {
-        if (head.millis() != 0) {
-            throw new MalformedFlowFrameException("an answer has a clock");
-        }
+    private static FlowFrame.Head untimed(FlowFrame.Head head) {
+        require(head.millis() == 0, "an answer has a timestamp");
         return head;
     }
 
@@ -92,9 +75,7 @@ final class FlowFrameReader {
         byte[] bits = new byte[FlowFrameWriter.BITMAP];
         frame.get(bits);
         BitSet buckets = BitSet.valueOf(bits);
-        if (buckets.isEmpty()) {
-            throw new MalformedFlowFrameException("no bucket is named");
-        }
+        require(!buckets.isEmpty(), "the set of buckets is empty");
         return buckets;
     }
 
@@ -114,9 +95,7 @@ final class FlowFrameReader {
 
     private static int count(ByteBuffer frame) {
         int count = frame.getInt();
-        if (count < 0) {
-            throw new MalformedFlowFrameException("a count is negative");
-        }
+        require(count >= 0, "negative count");
         return count;
     }
 }

@@ -30,6 +30,6 @@ enum FlowFrameType {
                 return type;
             }
         }
-        throw new MalformedFlowFrameException("no frame is of type " + number);
+        throw new Frames.MalformedException("unknown frame type " + number);
     }
 }

@@ -83,7 +83,7 @@ final class IncomingStream {
 
     /** Whether this node could carry all of them on. During a repair it has forgotten which it lacked. */
     boolean isComplete() {
-        return isInSync() && state != State.REPAIRING && !flows.lacksFlows();
+        return isInSync() && state != State.REPAIRING && !flows.requests().lacksFlows();
     }
 
     /**
@@ -262,7 +262,7 @@ final class IncomingStream {
         asking = !due.isEmpty();
         if (asking) {
             askedAt = now;
-            owners.resend(owner, flows.settle(now)); // either node may be the one that must give a flow up
+            owners.resend(owner, flows.requests().settle(now)); // either node may be the one that must give a flow up
             answers.accept(new FlowFrame.Ask(stream, due));
         }
     }

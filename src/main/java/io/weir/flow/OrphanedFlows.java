@@ -12,7 +12,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Decides who takes over the flows of absent nodes. The remaining nodes divide them by {@link Rendezvous} hashing, and
+ * Decides who takes over the flows of absent nodes. The remaining nodes divide them by rendezvous hashing, and
  * each claims its share: at once if the owner is dead, and after {@link Replication#ABSENCE} if it left on purpose or
  * was absent when this process started, because its data path may still forward and its process may return.
  *
@@ -118,12 +118,30 @@ final class OrphanedFlows {
                             .filter(peer -> holds.apply(peer).covers(kind))
                             .toList());
         }
-        claim(owner, flow -> Rendezvous.isOwner(flow, self, heirs.getOrDefault(flow.kind(), List.of())));
+        claim(owner, flow -> isOwnShare(flow, heirs.getOrDefault(flow.kind(), List.of())));
     }
 
     private void claim(NodeId owner, Predicate<FlowRecord> mine) {
         if (shadows.count(owner) > 0) {
             shadows.claim(owner, mine);
         }
+    }
+
+    /**
+     * Rendezvous hashing (Thaler and Ravishankar 1998): the node with the highest hash of node and flow wins, so the nodes
+     * agree without messages. This node takes part even if {@code heirs} lacks it.
+     */
+    private boolean isOwnShare(FlowRecord flow, List<NodeId> heirs) {
+        // All nodes must compute the same hash, so it has no secret, and leaves out the target, which may differ.
+        long identity = FlowFingerprint.identity(FlowFingerprint.of(flow, 0));
+        long own = score(identity, self);
+        return heirs.stream().noneMatch(other -> {
+            long theirs = score(identity, other);
+            return theirs > own || theirs == own && other.compareTo(self) < 0;
+        });
+    }
+
+    private static long score(long identity, NodeId node) {
+        return FlowFingerprint.mix(identity + FlowFingerprint.mix(node.name().hashCode()));
     }
 }

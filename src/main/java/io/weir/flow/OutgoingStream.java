@@ -75,7 +75,7 @@ final class OutgoingStream {
 
     /** Counted since the link came up. */
     static final class Counts {
-        long frames;
+
         long bytes;
         long restarts;
     }
@@ -177,7 +177,7 @@ final class OutgoingStream {
         walkedBuckets = requestedBuckets();
         requested = new BitSet();
         flush(now);
-        enqueue(FlowFrameWriter.write(new FlowFrame.Begin(head(now), walkedBuckets)), 0, 0, now);
+        enqueue(new FlowFrame.Begin(head(now), walkedBuckets), now);
         // The frame may have exceeded MOST_BYTES and restarted the stream.
         if (state != State.HELLO_SENT) {
             state = state == State.WAITING ? State.SYNCING : State.REPAIRING;
@@ -201,7 +201,7 @@ final class OutgoingStream {
     /** Called at the end of the walk. */
     void end(long now) {
         flush(now);
-        enqueue(FlowFrameWriter.write(new FlowFrame.End(head(now), own.digest())), 0, 0, now);
+        enqueue(new FlowFrame.End(head(now), own.digest()), now);
         if (isSyncing()) {
             state = State.LIVE;
             lastSum = now;
@@ -236,7 +236,7 @@ final class OutgoingStream {
         if (state == State.LIVE) {
             lastSum = now;
             flush(now);
-            enqueue(FlowFrameWriter.write(new FlowFrame.Sum(head(now), own.digest())), 0, 0, now);
+            enqueue(new FlowFrame.Sum(head(now), own.digest()), now);
         }
     }
 
@@ -261,11 +261,7 @@ final class OutgoingStream {
             case FlowFrame.Differ _ -> {
                 if (state == State.LIVE) {
                     flush(now);
-                    enqueue(
-                            FlowFrameWriter.write(new FlowFrame.BucketSums(head(now), own.counts(), own.sums())),
-                            0,
-                            0,
-                            now);
+                    enqueue(new FlowFrame.BucketSums(head(now), own.counts(), own.sums()), now);
                 }
             }
             case FlowFrame.Ask ask -> resend(ask.buckets());
@@ -313,7 +309,7 @@ final class OutgoingStream {
 
     private void enqueueHello(long now) {
         lastHello = now;
-        enqueue(FlowFrameWriter.write(new FlowFrame.Hello(head(now), table, own.secret())), 0, 0, now);
+        enqueue(new FlowFrame.Hello(head(now), table, own.secret()), now);
     }
 
     private FlowFrame.Head head(long now) {
@@ -326,6 +322,10 @@ final class OutgoingStream {
             batchEvents = 0;
             enqueue(batch.finish(head(batchSince)), events, batchOldest, now);
         }
+    }
+
+    private void enqueue(FlowFrame frame, long now) {
+        enqueue(FlowFrameWriter.write(frame), 0, 0, now);
     }
 
     private void enqueue(byte[] frame, int events, long oldest, long now) {
@@ -341,7 +341,7 @@ final class OutgoingStream {
 
     private void send() {
         while (!queue.isEmpty() && link.offer(queue.peek())) {
-            counts.frames++;
+
             counts.bytes += queue.remove().length;
         }
     }

@@ -5,6 +5,7 @@ import java.util.BitSet;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -13,7 +14,7 @@ import java.util.stream.Stream;
  */
 final class OwnFlowIndex {
 
-    static final BitSet ALL = BitSet.valueOf(allOnes());
+    static final BitSet ALL = IntStream.range(0, FlowFingerprint.BUCKETS).collect(BitSet::new, BitSet::set, BitSet::or);
 
     private final FlowFingerprintSet flows;
 
@@ -32,22 +33,15 @@ final class OwnFlowIndex {
         this.makeSpecial = _ -> new FlowFingerprintSet(secret);
     }
 
-    private static long[] allOnes() {
-        long[] words = new long[FlowFingerprint.BUCKETS / Long.SIZE];
-        Arrays.fill(words, -1);
-        return words;
-    }
-
     void opened(FlowRecord flow) {
         put(flow, flows.of(flow));
         opened[flow.kind().ordinal()]++;
     }
 
-    /** @return whether it was known */
-    boolean closed(FlowRecord flow) {
+    void closed(FlowRecord flow) {
         long fingerprint = flows.of(flow);
         removeSpecial(fingerprint);
-        return flows.remove(fingerprint);
+        flows.remove(fingerprint);
     }
 
     private void removeSpecial(long fingerprint) {
@@ -92,14 +86,10 @@ final class OwnFlowIndex {
         }
     }
 
-    /**
-     * Ends the walk.
-     *
-     * @return number of flows that neither the walk nor an event since its start has shown: their close event was lost
-     */
-    int end() {
+    /** Ends the walk, and removes the flows that neither it nor an event has shown: their close events were lost. */
+    void end() {
         special.values().forEach(ofKind -> ofKind.sweep(ALL));
-        return flows.sweep(ALL);
+        flows.sweep(ALL);
     }
 
     FlowFingerprintSet flows() {

@@ -191,24 +191,15 @@ final class ReplicatedFlows {
         }
     }
 
-    /** The configuration has other targets now. */
-    void configured() {
-        requests.configured();
+    /** The buckets that must be requested from the owner again. */
+    BucketRequests requests() {
+        return requests;
     }
 
     /** The buckets to request from the owner now. */
     BitSet due(long now) {
         long capacity = shadows.capacity();
         return requests.due(now, shadows.size() < capacity - capacity / FREE_PART);
-    }
-
-    /** This node's own buckets to send to the owner together with that request. */
-    BitSet settle(long now) {
-        return requests.settle(now);
-    }
-
-    boolean lacksFlows() {
-        return requests.lacksFlows();
     }
 
     /**

@@ -39,10 +39,10 @@ public final class ReplicationThread implements Replication, AutoCloseable {
     private static final long WARNING_NANOS = 10_000_000_000L;
 
     private final FlowExchange exchange;
-    private final BlockingQueue<Event> events = new ArrayBlockingQueue<>(EVENTS);
+    private final BlockingQueue<LongConsumer> events = new ArrayBlockingQueue<>(EVENTS);
     private final BlockingQueue<Arrival> frames = new ArrayBlockingQueue<>(FRAMES);
     private final Queue<LongConsumer> commands = new ConcurrentLinkedQueue<>();
-    private final List<Event> batch = new ArrayList<>();
+    private final List<LongConsumer> batch = new ArrayList<>();
     private final Thread thread;
     private volatile boolean waiting;
     private volatile boolean overflowed;
@@ -52,14 +52,6 @@ public final class ReplicationThread implements Replication, AutoCloseable {
     private volatile Set<NodeId> incomplete = Set.of();
     private long published;
     private long lastWarning;
-
-    private enum EventType {
-        OPENED,
-        CLOSE_FLAGS_CHANGED,
-        CLOSED
-    }
-
-    private record Event(EventType type, FlowRecord flow, long at) {}
 
     private record Arrival(NodeId peer, byte[] frame) {}
 
@@ -92,20 +84,20 @@ public final class ReplicationThread implements Replication, AutoCloseable {
 
     @Override
     public void opened(FlowRecord flow, long at) {
-        event(new Event(EventType.OPENED, flow, at));
+        event(now -> exchange.opened(flow, at, now));
     }
 
     @Override
     public void closeFlagsChanged(FlowRecord flow, long at) {
-        event(new Event(EventType.CLOSE_FLAGS_CHANGED, flow, at));
+        event(now -> exchange.closeFlagsChanged(flow, at, now));
     }
 
     @Override
     public void closed(FlowRecord flow, long at) {
-        event(new Event(EventType.CLOSED, flow, at));
+        event(now -> exchange.closed(flow, at, now));
     }
 
-    private void event(Event event) {
+    private void event(LongConsumer event) {
         if (!events.offer(event)) {
             overflowed = true;
         }
@@ -213,13 +205,7 @@ public final class ReplicationThread implements Replication, AutoCloseable {
             changed = true;
         }
         events.drainTo(batch);
-        for (Event event : batch) {
-            switch (event.type()) {
-                case OPENED -> exchange.opened(event.flow(), event.at(), System.nanoTime());
-                case CLOSE_FLAGS_CHANGED -> exchange.closeFlagsChanged(event.flow(), event.at(), System.nanoTime());
-                case CLOSED -> exchange.closed(event.flow(), event.at(), System.nanoTime());
-            }
-        }
+        batch.forEach(event -> event.accept(System.nanoTime()));
         batch.clear();
         if (overflowed) {
             overflowed = false;

@@ -17,18 +17,14 @@ final class TableSync implements AutoCloseable {
     private final List<OutgoingStream> peers;
     private long lastSlice;
 
-    private TableSync(OwnFlows.Walk walk, OwnFlowIndex carried, List<OutgoingStream> peers, long now) {
-        this.walk = walk;
-        this.carried = carried;
-        this.peers = peers;
-        this.lastSlice = now;
-    }
-
     /** @param peers the peers that need flows; may be empty */
-    static TableSync begin(OwnFlows own, OwnFlowIndex carried, List<OutgoingStream> peers, long now) {
+    TableSync(OwnFlows own, OwnFlowIndex carried, List<OutgoingStream> peers, long now) {
         carried.begin();
         peers.forEach(peer -> peer.begin(now));
-        return new TableSync(own.walk(), carried, new ArrayList<>(peers), now);
+        this.walk = own.walk();
+        this.carried = carried;
+        this.peers = new ArrayList<>(peers);
+        this.lastSlice = now;
     }
 
     /**

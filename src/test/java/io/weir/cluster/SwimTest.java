@@ -80,7 +80,7 @@ class SwimTest {
     /** scalecube's default codec reads and writes serialized objects. */
     @Test
     void nothing_is_left_to_codecs_that_serialize_objects() {
-        assertThat(config.metadataCodec()).isInstanceOf(NameCodec.class);
+        assertThat(config.metadataCodec()).isInstanceOf(Swim.NameCodec.class);
         assertThat(config.transportConfig().messageCodec()).isSameAs(codec);
     }
 }

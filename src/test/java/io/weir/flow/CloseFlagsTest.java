@@ -96,7 +96,7 @@ class CloseFlagsTest {
         assertThat(FlowFrameReader.read(expected)).isEqualTo(closed);
         for (int wrong : new int[] {0, 32}) {
             expected[expected.length - 1] = (byte) wrong;
-            assertThatThrownBy(() -> FlowFrameReader.read(expected)).isInstanceOf(MalformedFlowFrameException.class);
+            assertThatThrownBy(() -> FlowFrameReader.read(expected)).isInstanceOf(Frames.MalformedException.class);
         }
     }
 }

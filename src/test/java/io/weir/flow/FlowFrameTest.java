@@ -75,7 +75,7 @@ class FlowFrameTest {
             try {
                 // What is read can be told on: it is written as it was.
                 assertThat(FlowFrameWriter.write(FlowFrameReader.read(bytes))).isEqualTo(bytes);
-            } catch (MalformedFlowFrameException refused) {
+            } catch (Frames.MalformedException refused) {
                 assertThat(refused.getMessage()).isNotBlank();
             }
         });
@@ -96,12 +96,13 @@ class FlowFrameTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"^03, 02, is not of version 2", "ba9808, ba9800, has no scales", "00c00002, 01c00002, is not TCP"})
+    @CsvSource({"^03, 02, does not match the version", "ba9808, ba9800, has no scales", "00c00002, 01c00002, is not TCP"
+    })
     void a_splice_that_cannot_be_is_refused(String right, String wrong, String why) {
         byte[] bytes = HexFormat.of().parseHex(VERSION_3.replaceFirst(right, wrong));
 
         assertThatThrownBy(() -> FlowFrameReader.read(bytes))
-                .isInstanceOf(MalformedFlowFrameException.class)
+                .isInstanceOf(Frames.MalformedException.class)
                 .hasMessageContaining(why);
     }
 
@@ -113,8 +114,8 @@ class FlowFrameTest {
 
         assertThat(FlowFrameReader.isOfAnotherVersion(bytes)).isTrue();
         assertThatThrownBy(() -> FlowFrameReader.read(bytes))
-                .isInstanceOf(MalformedFlowFrameException.class)
-                .hasMessage("version 1 is not known here");
+                .isInstanceOf(Frames.MalformedException.class)
+                .hasMessage("unknown version");
     }
 
     @Test
@@ -122,7 +123,7 @@ class FlowFrameTest {
         byte[] bytes = FlowFrameWriter.write(new FlowFrame.Ack(1, 2));
 
         assertThatThrownBy(() -> FlowFrameReader.read(Arrays.copyOf(bytes, bytes.length + 3)))
-                .hasMessage("3 bytes are too many");
+                .hasMessage("3 trailing bytes");
     }
 
     @Test
@@ -134,7 +135,7 @@ class FlowFrameTest {
                 .array();
 
         assertThatThrownBy(() -> FlowFrameReader.read(Arrays.copyOf(none, none.length + 20)))
-                .hasMessage("it names number 0 of 0");
+                .hasMessage("listener or target index is out of range");
     }
 
     @Test
@@ -142,8 +143,7 @@ class FlowFrameTest {
         byte[] bytes = FlowFrameWriter.write(FlowFrame.Silence.FRAME);
         bytes[2] = 1;
 
-        assertThatThrownBy(() -> FlowFrameReader.read(bytes))
-                .hasMessage("silence is of a stream, or has a number or a clock");
+        assertThatThrownBy(() -> FlowFrameReader.read(bytes)).hasMessage("the header of SILENCE is not zero");
     }
 
     @Test

@@ -84,7 +84,7 @@ final class FactNode implements Process {
 
             @Override
             public void counted(Map<ProxyTarget, Long> remaining) {
-                exchange().counted(remaining);
+                exchange().drains().counted(remaining);
             }
         });
         this.exchange = new FactExchange(
@@ -102,7 +102,7 @@ final class FactNode implements Process {
                         return host.offer(peer, Lane.FACTS, frame);
                     }
                 },
-                new EngineFactListener(host.id(), NodeId::name, this::tell, new OwnChecks()),
+                new EngineFactListener(host.id(), NodeId::name, this::tell, OwnChecks::new),
                 host.random(),
                 readClock());
     }

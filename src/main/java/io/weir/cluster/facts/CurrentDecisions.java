@@ -13,6 +13,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
@@ -21,7 +22,22 @@ final class CurrentDecisions {
 
     private CurrentDecisions() {}
 
-    static List<Decision> of(Conditions conditions) {
+    /** The decisions of these kinds that the cluster lacks. A drain or open circuit that it knows is not started again. */
+    static List<Decision> unreported(Conditions conditions, Set<SharedFact.Kind> kinds, FactStore store) {
+        return of(conditions).stream()
+                .filter(decision -> kinds.contains(decision.kind()))
+                .filter(decision -> store.get(new FactKey(decision.target(), decision.kind()))
+                        .filter(CurrentDecisions::isInEffect)
+                        .isEmpty())
+                .toList();
+    }
+
+    private static boolean isInEffect(SharedFact fact) {
+        return fact instanceof SharedFact.Drain drain && drain.isDrained()
+                || fact instanceof SharedFact.Circuit circuit && circuit.open();
+    }
+
+    private static List<Decision> of(Conditions conditions) {
         List<Decision> decisions = new ArrayList<>();
         conditions.health().forEach((target, health) -> {
             if (health.seenBy().isEmpty()) {

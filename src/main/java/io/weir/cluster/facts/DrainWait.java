@@ -1,6 +1,7 @@
 package io.weir.cluster.facts;
 
 import io.weir.cluster.facts.FactFrame.Count;
+import io.weir.engine.Conditions;
 import io.weir.flow.Replication;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
@@ -23,7 +24,7 @@ import java.util.function.Predicate;
  * them only then. So the drain keeps waiting for that node's last count until this node holds none of its flows
  * unclaimed, and a while longer.
  */
-final class DrainWait {
+public final class DrainWait {
 
     /** Longer than claims take to be reported, and longer than the nodes differ in declaring a node dead. */
     static final long CLAIMED_MS = 10_000;
@@ -67,21 +68,25 @@ final class DrainWait {
     /**
      * Sets how often nodes count their connections. Drains wait long enough for claimed connections to be counted once.
      */
-    void drainCountInterval(Duration interval) {
+    public void drainCountInterval(Duration interval) {
         holdMs = Math.max(CLAIMED_MS, 2 * interval.toMillis());
     }
 
     /** @param held whether this node holds flows of a peer that no node is known to have claimed */
-    void unclaimedFlows(Predicate<NodeId> held) {
+    public void unclaimedFlows(Predicate<NodeId> held) {
         isHeld = held;
     }
 
     /** The drains of an earlier process waited for these peers. They are waited for until they are up again, or for a while. */
-    void restore(Set<NodeId> peers, long now) {
+    void restore(Set<NodeId> peers, Conditions conditions, long now) {
         participants = peers;
         if (isShared) {
             peers.forEach(peer -> departed.put(peer, now + holdMs));
         }
+        conditions
+                .drains()
+                .forEach(
+                        (target, drain) -> counted(Map.of(target, drain.course().current())));
     }
 
     /** A peer is up, possibly after a restart. It has not yet reported what it shares. */
@@ -145,18 +150,18 @@ final class DrainWait {
     }
 
     /** This node's remaining connections to drained targets. */
-    void counted(Map<ProxyTarget, Long> remaining) {
+    public void counted(Map<ProxyTarget, Long> remaining) {
         List<Count> counts = new ArrayList<>();
         new TreeMap<>(remaining)
                 .forEach((target, connections) ->
                         drainCounts.own(target, connections).ifPresent(counts::add));
         if (isShared) {
-            living.keySet().forEach(peer -> send(peer, counts));
+            living.keySet().forEach(peer -> network.sendAll(peer, FactWriter.counts(counts)));
         }
     }
 
     /** A peer's remaining connections to drained targets. */
-    void heard(NodeId from, List<Count> counts) {
+    void received(NodeId from, List<Count> counts) {
         for (Count count : counts) {
             if (drainCounts.update(from, count)) {
                 reportDrainCounts(count.target());
@@ -172,15 +177,7 @@ final class DrainWait {
     }
 
     private void repeat(NodeId peer) {
-        send(peer, drainCounts.own());
-    }
-
-    private void send(NodeId peer, List<Count> counts) {
-        for (byte[] frame : FactWriter.counts(counts)) {
-            if (!network.send(peer, frame)) {
-                return; // sent again at the next
-            }
-        }
+        network.sendAll(peer, FactWriter.counts(drainCounts.own()));
     }
 
     void reportDrainCounts(ProxyTarget target) {

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Passes the results of the fact exchange to the engine.
@@ -23,7 +24,7 @@ import java.util.function.Function;
  * @param checks this node's health checks
  */
 public record EngineFactListener(
-        NodeId self, Function<NodeId, String> names, Consumer<ClusterUpdate> engine, LocalChecks checks)
+        NodeId self, Function<NodeId, String> names, Consumer<ClusterUpdate> engine, Supplier<LocalChecks> checks)
         implements FactListener {
 
     @Override
@@ -57,7 +58,7 @@ public record EngineFactListener(
 
     @Override
     public void recheck(Set<ProxyTarget> targets) {
-        checks.checkAnew(targets);
+        checks.get().checkAnew(targets);
     }
 
     @Override
@@ -67,6 +68,6 @@ public record EngineFactListener(
 
     @Override
     public void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {
-        checks.checkedElsewhere(targets);
+        checks.get().checkedElsewhere(targets);
     }
 }

@@ -1,7 +1,8 @@
 package io.weir.cluster.facts;
 
+import io.weir.flow.Frames;
 import io.weir.policy.FactCounts;
-import java.util.Optional;
+import java.util.function.Consumer;
 
 /** Counts the events of the fact exchange. Reads frames, because it also counts the malformed ones. */
 final class FactCounters {
@@ -12,27 +13,35 @@ final class FactCounters {
     long exchanges;
     long agreed;
     long ahead;
-    long noRoom;
+    private long noRoom;
     private long malformed;
     private long otherVersion;
 
-    /** Reads a frame; empty if it must be dropped. */
-    Optional<FactFrame> read(byte[] frame) {
-        try {
-            if (FactReader.isOfAnotherVersion(frame)) {
-                otherVersion++;
-                return Optional.empty();
-            }
-            return Optional.of(FactReader.read(frame));
-        } catch (MalformedFactsException wrong) {
-            malformed++;
-            return Optional.empty();
+    /**
+     * Reads a frame and passes it to the handler. A frame of another version is counted and dropped.
+     *
+     * @return false if the frame is malformed
+     */
+    boolean read(byte[] frame, Consumer<FactFrame> handler) {
+        if (FactReader.isOfAnotherVersion(frame)) {
+            otherVersion++;
+            return true;
         }
+        FactFrame content;
+        try {
+            content = FactReader.read(frame);
+        } catch (Frames.MalformedException invalid) {
+            malformed++;
+            return false;
+        }
+        handler.accept(content);
+        return true;
     }
 
-    /** Malformed frames. */
-    long malformed() {
-        return malformed;
+    /** Counts a fact that did not fit into the store, and returns the outcome. */
+    FactStore.Outcome count(FactStore.Outcome outcome) {
+        noRoom += outcome == FactStore.Outcome.NO_ROOM ? 1 : 0;
+        return outcome;
     }
 
     FactCounts counts(long known) {

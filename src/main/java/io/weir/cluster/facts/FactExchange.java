@@ -18,7 +18,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
@@ -28,9 +27,6 @@ import java.util.stream.Collectors;
  * targets that are not configured here are kept for other nodes. Not thread-safe.
  */
 public final class FactExchange {
-
-    /** A node without peers for this long after its start counts as alone. */
-    private static final long ALONE_MS = 3_000;
 
     /** An answer that comes sooner may belong to an earlier digest. */
     private static final long ANSWER_MS = 1_000;
@@ -44,12 +40,10 @@ public final class FactExchange {
     private final LocalDecisions local;
     private final DrainWait drains;
     private final HealthTrust trust;
-    private final HealthConflicts dissent;
-    private final FactPeers peers = new FactPeers();
+    private final HealthConflicts conflicts;
+    private final FactPeers peers;
     private final FactCounters counters = new FactCounters();
-    private long startedAt;
     private long nextExchange;
-    private boolean ready;
 
     /** When a node that shares health again repeats its failed checks, at the earliest. */
     private long repeatFailuresAt = Long.MAX_VALUE;
@@ -67,14 +61,15 @@ public final class FactExchange {
         this.shared = new SharedKinds(sync);
         this.interval = interval.toMillis();
         this.listener = listener;
+        this.peers = new FactPeers(start.now());
         this.store = new FactStore(interval);
         this.local = new LocalDecisions(self);
         this.trust = new HealthTrust(
                 new CheckAssignment(self, sync.checkers()), sync.health(), peers, store, local, listener);
         this.sender = new FactSender(network, random, peers, store, shared, trust, counters);
-        this.dissent = new HealthConflicts(store, local, trust);
+        this.conflicts = new HealthConflicts(store, local, trust);
         this.drains = new DrainWait(shared.contains(Kind.DRAIN), sync.conntrack(), network, listener);
-        this.startedAt = start.now();
+
         this.nextExchange = start.now() + random.nextLong(this.interval);
     }
 
@@ -95,11 +90,7 @@ public final class FactExchange {
             follow(key, fact);
         });
         store.configured(Set.of(), clock.now());
-        drains.restore(draining, clock.now());
-        conditions
-                .drains()
-                .forEach((target, drain) ->
-                        drains.counted(Map.of(target, drain.course().current())));
+        drains.restore(draining, conditions, clock.now());
     }
 
     /** The facts that must outlive this process. Health is checked again instead. */
@@ -114,47 +105,46 @@ public final class FactExchange {
         learned(joined);
     }
 
-    /** Starts the search for peers. Without one within {@link #ALONE_MS}, the node counts as alone. */
+    /** Starts the time after which a node without peers counts as ready. */
     public void start(ClockReading clock) {
-        startedAt = clock.now();
+        peers.start(clock.now());
     }
 
     /** Takes this node's decisions and shares those that are new to the cluster and of a shared kind. */
     public void decided(List<Decision> decisions, ClockReading clock) {
-        Set<FactKey> news = new TreeSet<>();
+        Set<FactKey> keys = new TreeSet<>();
         Map<FactKey, SharedFact> standing = new TreeMap<>();
         for (Decision decision : decisions) {
             FactKey key = new FactKey(decision.target(), decision.kind());
             if (shared.contains(key.kind())) {
                 local.toFact(decision, store.get(key), trust::isTrusted, reportsHealthy(), clock.wall())
                         .filter(fact -> trust.mayShare(decision) && put(key, fact, clock))
-                        .ifPresent(_ -> news.add(key));
+                        .ifPresent(_ -> keys.add(key));
                 store.get(key).ifPresent(fact -> standing.put(key, fact));
             }
         }
-        publish(news, clock);
+        publish(keys, clock);
         learned(standing); // also for facts that were not shared: the cluster's fact may differ from the decision
     }
 
     /** Shares the operator's overrides of health; an empty one is a release. */
     public void forced(Map<ProxyTarget, Optional<Boolean>> overrides, ClockReading clock) {
-        Map<FactKey, SharedFact> news = new TreeMap<>();
-        if (shared.contains(Kind.FORCED)) {
-            new TreeMap<>(overrides).forEach((target, healthy) -> {
-                FactKey key = new FactKey(target, Kind.FORCED);
-                news.put(key, local.stampForced(healthy, store.get(key), clock.wall()));
-            });
+        if (!shared.contains(Kind.FORCED)) {
+            return;
         }
-        news.entrySet().removeIf(entry -> !put(entry.getKey(), entry.getValue(), clock));
-        publish(news.keySet(), clock);
-        learned(news); // replaces an older fact that may be on its way to the engine
+        Map<FactKey, SharedFact> facts = new TreeMap<>();
+        new TreeMap<>(overrides).forEach((target, healthy) -> {
+            FactKey key = new FactKey(target, Kind.FORCED);
+            facts.put(key, local.stampForced(healthy, store.get(key), clock.wall()));
+        });
+        facts.entrySet().removeIf(entry -> !put(entry.getKey(), entry.getValue(), clock));
+        publish(facts.keySet(), clock);
+        learned(facts); // replaces an older fact that may be on its way to the engine
     }
 
     /** @return false if there is no room for a fact about a target that is not configured here */
     private boolean put(FactKey key, SharedFact fact, ClockReading clock) {
-        boolean taken = store.put(key, fact, 0, clock.now()) != FactStore.Outcome.NO_ROOM;
-        counters.noRoom += taken ? 0 : 1;
-        return taken;
+        return counters.count(store.put(key, fact, 0, clock.now())) != FactStore.Outcome.NO_ROOM;
     }
 
     /**
@@ -176,24 +166,14 @@ public final class FactExchange {
         return taken;
     }
 
-    private void publish(Set<FactKey> news, ClockReading clock) {
-        news.forEach(key -> follow(key, store.get(key).orElseThrow()));
-        sender.spread(news, clock);
+    private void publish(Set<FactKey> keys, ClockReading clock) {
+        keys.forEach(key -> follow(key, store.get(key).orElseThrow()));
+        sender.spread(keys, clock);
     }
 
-    /** This node's remaining connections to drained targets. */
-    public void counted(Map<ProxyTarget, Long> remaining) {
-        drains.counted(remaining);
-    }
-
-    /** Sets how often this node counts them. */
-    public void drainCountInterval(Duration interval) {
-        drains.drainCountInterval(interval);
-    }
-
-    /** @param held whether this node holds flows of a peer that no node is known to have claimed */
-    public void unclaimedFlows(Predicate<NodeId> held) {
-        drains.unclaimedFlows(held);
+    /** The drains' connection counts, which this node exchanges with its peers. */
+    public DrainWait drains() {
+        return drains;
     }
 
     /** Sets the checks of all configured targets, whichever node makes them. */
@@ -223,11 +203,7 @@ public final class FactExchange {
         }
         if (!added.isEmpty()) {
             Conditions conditions = own.get();
-            decided(
-                    CurrentDecisions.of(conditions).stream()
-                            .filter(found -> isUnreported(found, added))
-                            .toList(),
-                    clock);
+            decided(CurrentDecisions.unreported(conditions, added, store), clock);
             if (added.contains(Kind.FORCED)) {
                 conditions.forced().forEach((target, healthy) -> forced(Map.of(target, Optional.of(healthy)), clock));
             }
@@ -240,27 +216,8 @@ public final class FactExchange {
             listener.unshared(kinds);
         }
         if (kinds.contains(Kind.HEALTH)) {
-            local.clear();
-            Map<FactKey, SharedFact> released = store.configuredFacts(key -> key.kind() == Kind.FORCED);
-            released.values().removeIf(fact -> fact.node().equals(self));
-            released.replaceAll((_, fact) -> new SharedFact.Forced(Optional.empty(), fact.at()));
-            listener.learned(released);
-            listener.recheck(store.configuredFacts(key -> key.kind() == Kind.HEALTH).keySet().stream()
-                    .map(FactKey::target)
-                    .collect(Collectors.toSet()));
+            trust.stopSharing(self);
         }
-    }
-
-    /** Whether the cluster lacks a decision. A drain or an open circuit that it already knows is not started again. */
-    private boolean isUnreported(Decision found, Set<Kind> added) {
-        return added.contains(found.kind())
-                && store.get(new FactKey(found.target(), found.kind()))
-                        .map(fact -> switch (fact) {
-                            case SharedFact.Drain drain -> !drain.isDrained();
-                            case SharedFact.Circuit circuit -> !circuit.open();
-                            case SharedFact.Health _, SharedFact.Forced _ -> true;
-                        })
-                        .orElse(true);
     }
 
     private void sendChecks(boolean checksChanged, ClockReading clock) {
@@ -276,22 +233,19 @@ public final class FactExchange {
      * their own.
      */
     private boolean reportsHealthy() {
-        return trust.isShared() && ready;
+        return trust.isShared() && peers.isReady();
     }
 
     private void reportHealthy(ClockReading clock) {
         if (reportsHealthy()) {
-            decided(
-                    local.unreported(target ->
-                            store.get(new FactKey(target, Kind.HEALTH)).isEmpty()),
-                    clock);
+            decided(local.unreported(store), clock);
         }
     }
 
     /** A peer is up, possibly after a restart. */
     public void up(NodeId id, ClockReading clock) {
         peers.up(id);
-        trust.up(id);
+        trust.forget(id);
         sender.ask(id, clock);
         drains.up(id);
     }
@@ -317,7 +271,7 @@ public final class FactExchange {
     public void tick(ClockReading clock) {
         sender.askSilent(clock);
         drains.tick(clock.now());
-        dissent.tick(clock.now()).ifPresent(sender::toAll);
+        conflicts.tick(clock.now()).ifPresent(sender::toAll);
         if (clock.now() >= nextExchange) {
             nextExchange = clock.now() + interval;
             store.sweep(clock.now());
@@ -329,11 +283,10 @@ public final class FactExchange {
         if (clock.now() >= repeatFailuresAt && peers.undrawn().isEmpty()) {
             // Peers have overruled the failures whose gossip overtook the digest that says health is shared again.
             repeatFailuresAt = Long.MAX_VALUE;
-            decided(dissent.overruledFailures(), clock);
+            decided(conflicts.overruledFailures(), clock);
         }
-        if (!ready) {
-            boolean isAlone = peers.count() == 0 && clock.now() - startedAt >= ALONE_MS;
-            ready = isAlone || peers.count() > 0 && peers.undrawn().isEmpty();
+        if (!peers.isReady()) {
+            peers.updateReady(clock.now());
             reportHealthy(clock);
         }
     }
@@ -358,12 +311,11 @@ public final class FactExchange {
      * @return false if the frame is malformed
      */
     public boolean gossiped(byte[] frame, ClockReading clock) {
-        long malformed = counters.malformed();
-        Optional<FactFrame> read = counters.read(frame);
-        if (read.isPresent() && read.get() instanceof FactFrame.Facts facts) {
-            merge(facts.all(), clock);
-        }
-        return counters.malformed() == malformed;
+        return counters.read(frame, content -> {
+            if (content instanceof FactFrame.Facts facts) {
+                merge(facts.all(), clock);
+            }
+        });
     }
 
     /**
@@ -372,12 +324,11 @@ public final class FactExchange {
      * @return false if the frame is malformed
      */
     public boolean received(NodeId from, byte[] frame, ClockReading clock) {
-        long malformed = counters.malformed();
-        Optional<FactFrame> read = counters.read(frame);
-        if (peers.isUp(from)) {
-            read.ifPresent(known -> received(from, known, clock));
-        }
-        return counters.malformed() == malformed;
+        return counters.read(frame, content -> {
+            if (peers.isUp(from)) {
+                received(from, content, clock);
+            }
+        });
     }
 
     private void received(NodeId from, FactFrame read, ClockReading clock) {
@@ -393,8 +344,8 @@ public final class FactExchange {
                 peers.answered(from, done.checks() == trust.fingerprint());
                 counters.agreed++;
             }
-            case FactFrame.Results results -> dissent.heard(from, results.all(), clock.now());
-            case FactFrame.Counts counts -> drains.heard(from, counts.counts());
+            case FactFrame.Results results -> conflicts.received(from, results.all(), clock.now());
+            case FactFrame.Counts counts -> drains.received(from, counts.counts());
         }
     }
 
@@ -404,9 +355,8 @@ public final class FactExchange {
             counters.heard++;
             counters.ahead += HybridClock.isAhead(aged.fact().at(), clock.wall()) ? 1 : 0;
             local.advanceClock(aged.fact().at(), clock.wall());
-            FactStore.Outcome outcome = store.put(aged.key(), aged.fact(), aged.ageMs(), clock.now());
-            counters.noRoom += outcome == FactStore.Outcome.NO_ROOM ? 1 : 0;
-            if (outcome == FactStore.Outcome.CHANGED) {
+            if (counters.count(store.put(aged.key(), aged.fact(), aged.ageMs(), clock.now()))
+                    == FactStore.Outcome.CHANGED) {
                 SharedFact fact = store.get(aged.key()).orElseThrow();
                 changed.put(aged.key(), fact);
                 follow(aged.key(), fact);
@@ -441,7 +391,7 @@ public final class FactExchange {
      * does not know which targets are drained. Stays true.
      */
     public boolean isReady() {
-        return ready;
+        return peers.isReady();
     }
 
     /** Peers whose facts were not fetched yet since they came up or since {@link #exchangeWithAll}. */
@@ -451,7 +401,7 @@ public final class FactExchange {
 
     /** The targets whose checks have other results on peers than here. */
     public List<Disagreement> disagreements() {
-        return dissent.disagreements();
+        return conflicts.disagreements();
     }
 
     public Optional<SharedFact> fact(FactKey key) {

@@ -1,6 +1,7 @@
 package io.weir.cluster.facts;
 
 import io.weir.model.NodeId;
+import java.util.List;
 
 /** Port: sends frames to peers. No method blocks. */
 public interface FactNetwork {
@@ -14,4 +15,13 @@ public interface FactNetwork {
      * @return false if there is no room or no link
      */
     boolean send(NodeId peer, byte[] frame);
+
+    /** Stops at the first frame that is refused. The exchange repeats the rest later. */
+    default void sendAll(NodeId peer, List<byte[]> frames) {
+        for (byte[] frame : frames) {
+            if (!send(peer, frame)) {
+                return;
+            }
+        }
+    }
 }

@@ -15,6 +15,9 @@ import java.util.function.Predicate;
  */
 final class FactPeers {
 
+    /** A node that has found no peer this long after its start is ready on its own. */
+    private static final long ALONE_MS = 3_000;
+
     private static final class Peer {
         private boolean drawn;
         private boolean informed;
@@ -22,6 +25,24 @@ final class FactPeers {
     }
 
     private final Map<NodeId, Peer> peers = new TreeMap<>();
+    private long startedAt;
+    private boolean ready;
+
+    FactPeers(long now) {
+        startedAt = now;
+    }
+
+    void start(long now) {
+        startedAt = now;
+    }
+
+    void updateReady(long now) {
+        ready |= peers.isEmpty() ? now - startedAt >= ALONE_MS : undrawn().isEmpty();
+    }
+
+    boolean isReady() {
+        return ready;
+    }
 
     /** A peer is up, possibly after a restart: its state begins from nothing. */
     void up(NodeId id) {

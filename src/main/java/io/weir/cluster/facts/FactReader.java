@@ -1,37 +1,35 @@
 package io.weir.cluster.facts;
 
+import static io.weir.flow.Frames.require;
+
 import io.weir.cluster.facts.FactFrame.AgedFact;
 import io.weir.cluster.facts.FactFrame.Count;
+import io.weir.flow.Frames;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
-import io.weir.model.Plural;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Decision;
 import io.weir.policy.HybridTime;
 import io.weir.policy.SharedFact;
-import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 
 /** Reads frames of {@link FactWriter} and rejects everything else, including unread bytes at the end. */
 final class FactReader {
 
     private static final SharedFact.Kind[] KINDS = SharedFact.Kind.values();
-    private static final Duration LONGEST_TIMEOUT = Duration.ofDays(365);
 
     private final ByteBuffer in;
 
-    private FactReader(byte[] frame) {
-        this.in = ByteBuffer.wrap(frame);
+    private FactReader(ByteBuffer in) {
+        this.in = in;
     }
 
     /** Whether a node of another version wrote the frame. Such frames are counted apart from malformed ones. */
@@ -43,28 +41,14 @@ final class FactReader {
         return version == FactWriter.BASE_VERSION || version == FactWriter.EXTENDED_VERSION;
     }
 
-    static FactFrame read(byte[] frame) throws MalformedFactsException {
-        if (frame.length > FactWriter.LONGEST + 1_000) {
-            throw new MalformedFactsException("a frame has " + Plural.of(frame.length, "byte"));
-        }
-        FactReader reader = new FactReader(frame);
-        try {
-            FactFrame read = reader.frame();
-            if (reader.in.hasRemaining()) {
-                throw new MalformedFactsException(
-                        Plural.of(reader.in.remaining(), "byte follows", "bytes follow") + " the end of a frame");
-            }
-            return read;
-        } catch (BufferUnderflowException truncated) {
-            throw new MalformedFactsException(
-                    "a frame of " + Plural.of(frame.length, "byte") + " ends too early", truncated);
-        } catch (IllegalArgumentException | ArithmeticException impossible) {
-            throw new MalformedFactsException(String.valueOf(impossible.getMessage()), impossible);
-        }
+    /** @throws Frames.MalformedException if the frame is invalid */
+    static FactFrame read(byte[] frame) {
+        require(frame.length <= FactWriter.LONGEST + 1_000, "frame is too long");
+        return Frames.parse(frame, in -> new FactReader(in).frame());
     }
 
-    private FactFrame frame() throws MalformedFactsException {
-        require(isKnown(in.get()), "a version");
+    private FactFrame frame() {
+        require(isKnown(in.get()), "invalid version");
         return switch (in.get()) {
             case FactWriter.FACTS -> new FactFrame.Facts(list(FactReader::agedFact));
             case FactWriter.DIGEST -> new FactFrame.Digest(buckets(), kinds(), in.getLong(), list(FactReader::key));
@@ -72,22 +56,13 @@ final class FactReader {
             case FactWriter.DONE -> new FactFrame.Done(in.getLong());
             case FactWriter.COUNTS -> new FactFrame.Counts(list(FactReader::count));
             case FactWriter.RESULTS -> new FactFrame.Results(list(FactReader::result));
-            default -> throw new MalformedFactsException("no type of frames is this");
+            default -> throw new Frames.MalformedException("unknown frame type");
         };
     }
 
-    private interface Member<M> {
-        M read(FactReader reader) throws MalformedFactsException;
-    }
-
-    /** The list grows with the bytes that were read, so a false count cannot make it large. */
-    private <M> List<M> list(Member<M> member) throws MalformedFactsException {
-        int count = in.getShort() & 0xffff;
-        List<M> members = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
-            members.add(member.read(this));
-        }
-        return members;
+    /** Reads a count and that many elements. */
+    private <M> List<M> list(Function<FactReader, M> element) {
+        return Frames.list(in, _ -> element.apply(this));
     }
 
     private Buckets buckets() {
@@ -98,9 +73,8 @@ final class FactReader {
         return new Buckets(fingerprints);
     }
 
-    private Set<SharedFact.Kind> kinds() throws MalformedFactsException {
-        int bits = in.get();
-        require(bits >= 0 && bits < 1 << SharedFact.Kind.FORCED.ordinal(), "kinds");
+    private Set<SharedFact.Kind> kinds() {
+        int bits = Frames.flags(in, (1 << SharedFact.Kind.FORCED.ordinal()) - 1);
         Set<SharedFact.Kind> kinds = EnumSet.noneOf(SharedFact.Kind.class);
         for (SharedFact.Kind kind : KINDS) {
             if ((bits & 1 << kind.ordinal()) != 0) {
@@ -110,104 +84,75 @@ final class FactReader {
         return kinds;
     }
 
-    private AgedFact agedFact() throws MalformedFactsException {
+    private AgedFact agedFact() {
         int age = in.getInt();
-        require(age >= 0, "an age");
+        require(age >= 0, "invalid age");
         FactKey key = key();
         return new AgedFact(key, fact(key.kind()), age);
     }
 
-    private FactKey key() throws MalformedFactsException {
+    private FactKey key() {
         int kind = in.get();
-        require(kind >= 0 && kind < KINDS.length, "a kind");
+        require(kind >= 0 && kind < KINDS.length, "invalid kind");
         return new FactKey(target(), KINDS[kind]);
     }
 
-    private ProxyTarget target() throws MalformedFactsException {
-        String proxy = text(64);
-        require(proxy.matches(Proxy.NAME_PATTERN), "a proxy's name");
-        int length = in.get();
-        require(length == 4 || length == 16, "the length of an address");
-        byte[] address = new byte[length];
-        in.get(address);
-        String zone = text(15);
+    private ProxyTarget target() {
+        String proxy = Frames.text(in, 64);
+        require(proxy.matches(Proxy.NAME_PATTERN), "invalid proxy name");
+        byte[] address = Frames.bytes(in);
+        require(address.length == 4 || address.length == 16, "invalid address length");
+        String zone = Frames.text(in, 15);
         int port = in.getShort() & 0xffff;
         Optional<String> scope = zone.isEmpty() ? Optional.empty() : Optional.of(zone);
         return new ProxyTarget(proxy, new Endpoint(IpAddress.ofBytes(address), scope, port));
     }
 
-    private SharedFact fact(SharedFact.Kind kind) throws MalformedFactsException {
+    private SharedFact fact(SharedFact.Kind kind) {
         return switch (kind) {
             case HEALTH -> {
-                int flags = flags(7);
+                int flags = Frames.flags(in, 7);
                 yield new SharedFact.Health((flags & 1) != 0, line(), (flags & 2) != 0, (flags & 4) != 0, time());
             }
             case CIRCUIT -> {
                 long epoch = in.getLong();
-                int flags = flags(3);
+                int flags = Frames.flags(in, 3);
                 yield new SharedFact.Circuit(epoch, (flags & 1) != 0, (flags & 2) != 0, line(), time());
             }
             case DRAIN -> {
                 HybridTime began = time();
                 long timeout = in.getLong();
-                require(timeout >= 0 && timeout <= LONGEST_TIMEOUT.toMillis(), "a timeout");
-                Optional<HybridTime> undone = flags(1) == 1 ? Optional.of(time()) : Optional.empty();
+                require(timeout >= 0 && timeout <= LocalDecisions.LONGEST_TIMEOUT.toMillis(), "invalid timeout");
+                Optional<HybridTime> undone = Frames.flags(in, 1) == 1 ? Optional.of(time()) : Optional.empty();
                 yield new SharedFact.Drain(began, Duration.ofMillis(timeout), undone);
             }
             case FORCED -> {
-                int flags = flags(3);
-                require(flags != 2, "an override");
+                int flags = Frames.flags(in, 3);
+                require(flags != 2, "invalid override");
                 yield new SharedFact.Forced(flags == 0 ? Optional.empty() : Optional.of(flags == 3), time());
             }
         };
     }
 
-    private Decision.Checked result() throws MalformedFactsException {
-        return new Decision.Checked(target(), flags(1) == 1, line());
+    private Decision.Checked result() {
+        return new Decision.Checked(target(), Frames.flags(in, 1) == 1, line());
     }
 
-    private Count count() throws MalformedFactsException {
+    private Count count() {
         ProxyTarget target = target();
         HybridTime drain = time();
         long connections = in.getLong();
-        require(connections >= 0, "a number of connections");
+        require(connections >= 0, "invalid number of connections");
         return new Count(target, drain, connections);
     }
 
-    private HybridTime time() throws MalformedFactsException {
-        return new HybridTime(in.getLong(), in.getInt(), new NodeId(text(64)));
+    private HybridTime time() {
+        return new HybridTime(in.getLong(), in.getInt(), new NodeId(Frames.text(in, 64)));
     }
 
-    private int flags(int most) throws MalformedFactsException {
-        int flags = in.get();
-        require(flags >= 0 && flags <= most, "a flag");
-        return flags;
-    }
-
-    private String line() throws MalformedFactsException {
-        String line = text(FactWriter.LONGEST_TEXT);
-        require(line.chars().noneMatch(Character::isISOControl), "a line of text");
+    private String line() {
+        String line = Frames.text(in, FactWriter.LONGEST_TEXT);
+        require(line.chars().noneMatch(Character::isISOControl), "invalid line of text");
         return line;
-    }
-
-    private String text(int longest) throws MalformedFactsException {
-        int length = in.get() & 0xff;
-        require(length <= longest, "the length of a text");
-        byte[] bytes = new byte[length];
-        in.get(bytes);
-        try {
-            return StandardCharsets.UTF_8
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(bytes))
-                    .toString();
-        } catch (CharacterCodingException e) {
-            throw new MalformedFactsException("a text is not UTF-8", e);
-        }
-    }
-
-    private static void require(boolean is, String what) throws MalformedFactsException {
-        if (!is) {
-            throw new MalformedFactsException("this is not " + what);
-        }
     }
 }

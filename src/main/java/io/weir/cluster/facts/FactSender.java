@@ -26,10 +26,9 @@ record FactSender(
     /** How often a peer that has not sent its facts yet is asked again. */
     private static final long RETRY_MS = 1_000;
 
-    void spread(Set<FactKey> news, ClockReading clock) {
-        List<AgedFact> facts = news.stream()
-                .map(key -> store.aged(key, store.get(key).orElseThrow(), clock.now()))
-                .toList();
+    void spread(Set<FactKey> keys, ClockReading clock) {
+        List<AgedFact> facts =
+                keys.stream().map(key -> store.aged(key, clock.now())).toList();
         counters.said += facts.size();
         for (byte[] frame : FactWriter.facts(facts, GOSSIP_BYTES)) {
             network.gossip(frame);
@@ -76,19 +75,10 @@ record FactSender(
             frames.add(FactWriter.wanted(difference));
         }
         frames.add(FactWriter.done(digest.checks()));
-        send(peer, frames);
+        network.sendAll(peer, frames);
     }
 
     void answer(NodeId peer, FactFrame.Wanted wanted, ClockReading clock) {
-        send(peer, FactWriter.facts(store.in(wanted.buckets(), clock.now()), FactWriter.LONGEST));
-    }
-
-    /** Stops at the first frame for which there is no room; the peer will ask again. */
-    private void send(NodeId peer, List<byte[]> frames) {
-        for (byte[] frame : frames) {
-            if (!network.send(peer, frame)) {
-                return;
-            }
-        }
+        network.sendAll(peer, FactWriter.facts(store.in(wanted.buckets(), clock.now()), FactWriter.LONGEST));
     }
 }

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -183,13 +184,8 @@ final class FactStore {
         return found;
     }
 
-    AgedFact aged(FactKey key, SharedFact fact, long now) {
-        return new AgedFact(
-                key,
-                fact,
-                Optional.ofNullable(entries.get(key))
-                        .map(entry -> age(key, entry, now))
-                        .orElse(0L));
+    AgedFact aged(FactKey key, long now) {
+        return aged(key, Objects.requireNonNull(entries.get(key)), now);
     }
 
     private AgedFact aged(FactKey key, Entry entry, long now) {

@@ -2,6 +2,7 @@ package io.weir.cluster.facts;
 
 import io.weir.cluster.facts.FactFrame.AgedFact;
 import io.weir.cluster.facts.FactFrame.Count;
+import io.weir.flow.Frames;
 import io.weir.model.Endpoint;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Decision;
@@ -10,6 +11,7 @@ import io.weir.policy.SharedFact;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
@@ -61,16 +63,17 @@ final class FactWriter {
         List<byte[]> frames =
                 list(FACTS, facts.stream().filter(isForced.negate()).toList(), about, FactWriter::agedFact);
         list(FACTS, facts.stream().filter(isForced).toList(), about, FactWriter::agedFact)
-                .forEach(frame -> frames.add(latest(frame)));
+                .forEach(frame -> frames.add(withExtendedVersion(frame)));
         return frames;
     }
 
     /** @param results at least one, and at most {@link HealthConflicts#LIMIT} */
-    static byte[] dissent(List<Decision.Checked> results) {
-        return latest(list(RESULTS, results, LONGEST, FactWriter::result).getFirst());
+    static byte[] results(List<Decision.Checked> results) {
+        return withExtendedVersion(
+                list(RESULTS, results, LONGEST, FactWriter::result).getFirst());
     }
 
-    private static byte[] latest(byte[] frame) {
+    private static byte[] withExtendedVersion(byte[] frame) {
         frame[0] = EXTENDED_VERSION;
         return frame;
     }
@@ -98,15 +101,15 @@ final class FactWriter {
     }
 
     static byte[] wanted(long buckets) {
-        FactWriter writer = head(WANTED, 10);
-        writer.out.putLong(buckets);
-        return writer.bytes();
+        return withLong(WANTED, buckets);
     }
 
     static byte[] done(long checks) {
-        FactWriter writer = head(DONE, 2 + Long.BYTES);
-        writer.out.putLong(checks);
-        return writer.bytes();
+        return withLong(DONE, checks);
+    }
+
+    private static byte[] withLong(int type, long value) {
+        return head(type, 2 + Long.BYTES).out.putLong(value).array();
     }
 
     /** A hash of a fact, equal on all nodes. */
@@ -146,9 +149,7 @@ final class FactWriter {
     }
 
     private byte[] bytes() {
-        byte[] bytes = new byte[out.position()];
-        out.get(0, bytes);
-        return bytes;
+        return Arrays.copyOf(out.array(), out.position());
     }
 
     private void agedFact(AgedFact aged) {
@@ -224,8 +225,7 @@ final class FactWriter {
     }
 
     private void text(String text) {
-        byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-        out.put((byte) bytes.length).put(bytes);
+        Frames.putText(out, text);
     }
 
     /**

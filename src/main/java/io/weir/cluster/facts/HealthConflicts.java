@@ -23,12 +23,12 @@ final class HealthConflicts {
     private static final long INTERVAL_MS = 1_000;
     private static final long LIFETIME_MS = 3 * INTERVAL_MS;
 
-    private record Heard(List<Decision.Checked> results, long at) {}
+    private record PeerReport(List<Decision.Checked> results, long at) {}
 
     private final FactStore store;
     private final LocalDecisions local;
     private final HealthTrust trust;
-    private final Map<NodeId, Heard> heard = new TreeMap<>();
+    private final Map<NodeId, PeerReport> reports = new TreeMap<>();
 
     /** Since when each of this node's results differs from the fact. */
     private Map<ProxyTarget, Long> since = Map.of();
@@ -48,9 +48,10 @@ final class HealthConflicts {
             return Optional.empty();
         }
         nextAt = now + INTERVAL_MS;
-        heard.values().removeIf(last -> now - last.at() > LIFETIME_MS);
-        List<Decision.Checked> differing =
-                local.results().filter(result -> contrary(result).isPresent()).toList();
+        reports.values().removeIf(last -> now - last.at() > LIFETIME_MS);
+        List<Decision.Checked> differing = local.results()
+                .filter(result -> conflictingFact(result).isPresent())
+                .toList();
         Map<ProxyTarget, Long> before = since;
         since = differing.stream()
                 .collect(Collectors.toMap(
@@ -61,37 +62,37 @@ final class HealthConflicts {
                 .sorted(Comparator.comparing(Decision.Checked::target))
                 .limit(LIMIT)
                 .toList();
-        return own.isEmpty() ? Optional.empty() : Optional.of(FactWriter.dissent(own));
+        return own.isEmpty() ? Optional.empty() : Optional.of(FactWriter.results(own));
     }
 
     /** This node's failed checks of targets that are healthy by the cluster's fact. */
     List<Decision> overruledFailures() {
         return local.results()
-                .filter(result -> !result.healthy() && contrary(result).isPresent())
+                .filter(result -> !result.healthy() && conflictingFact(result).isPresent())
                 .sorted(Comparator.comparing(Decision.Checked::target))
                 .collect(Collectors.toList());
     }
 
     /** The cluster's fact, if it is the result of a check and differs. */
-    private Optional<SharedFact.Health> contrary(Decision.Checked result) {
+    private Optional<SharedFact.Health> conflictingFact(Decision.Checked result) {
         return store.get(new FactKey(result.target(), SharedFact.Kind.HEALTH))
                 .map(SharedFact.Health.class::cast)
                 .filter(fact -> fact.healthy() != result.healthy() && !fact.byHand());
     }
 
-    void heard(NodeId peer, List<Decision.Checked> results, long now) {
-        heard.put(peer, new Heard(results, now));
+    void received(NodeId peer, List<Decision.Checked> results, long now) {
+        reports.put(peer, new PeerReport(results, now));
     }
 
     /** One for each target. */
     List<Disagreement> disagreements() {
         Map<ProxyTarget, Disagreement> all = new TreeMap<>();
-        heard.forEach((peer, last) -> last.results()
+        reports.forEach((peer, last) -> last.results()
                 .forEach(there -> local.result(there.target())
                         .filter(here -> here.healthy() != there.healthy())
                         .ifPresent(here -> all.put(here.target(), new Disagreement(here, peer, there)))));
         for (Decision.Checked here : own) {
-            contrary(here)
+            conflictingFact(here)
                     .filter(fact -> trust.isTrusted(fact, here.target()))
                     .ifPresent(fact -> all.put(
                             here.target(),

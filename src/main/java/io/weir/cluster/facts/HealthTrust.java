@@ -7,10 +7,12 @@ import io.weir.policy.Decision;
 import io.weir.policy.SharedFact;
 import io.weir.policy.SharedFact.Kind;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiPredicate;
+import java.util.stream.Collectors;
 
 /**
  * Decides which targets this node checks, and which health facts of peers it leaves standing. An "unhealthy" fact stands as long
@@ -72,17 +74,27 @@ final class HealthTrust {
     }
 
     /** A peer is up, possibly after a restart. It has not yet reported what it checks. */
-    void up(NodeId peer) {
+    void forget(NodeId peer) {
         notSharing.remove(peer);
         assignment.forget(peer);
         reassign();
     }
 
     void gone(NodeId peer) {
-        notSharing.remove(peer);
-        assignment.forget(peer);
-        reassign();
+        forget(peer);
         recheckAllUntrusted();
+    }
+
+    /** Health is no longer shared: releases the overrides of peers, and has all reported targets checked again. */
+    void stopSharing(NodeId self) {
+        local.clear();
+        Map<FactKey, SharedFact> released = store.configuredFacts(key -> key.kind() == Kind.FORCED);
+        released.values().removeIf(fact -> fact.node().equals(self));
+        released.replaceAll((_, fact) -> new SharedFact.Forced(Optional.empty(), fact.at()));
+        listener.learned(released);
+        listener.recheck(store.configuredFacts(key -> key.kind() == Kind.HEALTH).keySet().stream()
+                .map(FactKey::target)
+                .collect(Collectors.toSet()));
     }
 
     /** @param sharesHealth whether the peer shares health */

@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  */
 final class LocalDecisions {
 
-    private static final Duration LONGEST_TIMEOUT = Duration.ofDays(365);
+    static final Duration LONGEST_TIMEOUT = Duration.ofDays(365);
 
     private final NodeId self;
     private HybridClock clock;
@@ -47,12 +47,11 @@ final class LocalDecisions {
 
     /** Withdraws the health of targets that are no longer configured. */
     List<Decision> withdrawn(Predicate<ProxyTarget> gone) {
-        List<Decision> unchecked = new ArrayList<>();
-        ownChecks.keySet().stream()
+        return ownChecks.keySet().stream()
                 .filter(gone)
                 .sorted()
-                .forEach(target -> unchecked.add(new Decision.Unchecked(target)));
-        return unchecked;
+                .<Decision>map(Decision.Unchecked::new)
+                .toList();
     }
 
     /**
@@ -123,9 +122,10 @@ final class LocalDecisions {
     }
 
     /** Own check results of targets that no fact is about. */
-    List<Decision> unreported(Predicate<ProxyTarget> isUnreported) {
+    List<Decision> unreported(FactStore store) {
         return ownChecks.values().stream()
-                .filter(found -> isUnreported.test(found.target()))
+                .filter(found -> store.get(new FactKey(found.target(), SharedFact.Kind.HEALTH))
+                        .isEmpty())
                 .sorted(Comparator.comparing(Decision.Checked::target))
                 .<Decision>map(found -> found)
                 .toList();

@@ -26,16 +26,8 @@ final class DialedConnection implements AutoCloseable {
         this.answers = Thread.ofVirtual().name("weir-link-answers").start(this::readAnswers);
     }
 
-    Identity peer() {
-        return session.peer();
-    }
-
-    long key() {
-        return session.key();
-    }
-
-    boolean lacksForwardSecrecy() {
-        return session.lacksForwardSecrecy();
+    Session session() {
+        return session;
     }
 
     void write(byte[] content) throws IOException {
@@ -96,10 +88,6 @@ final class DialedConnection implements AutoCloseable {
 
     @Override
     public void close() {
-        try {
-            channel.close();
-        } catch (IOException nothingToDo) {
-            // It is closed in any case.
-        }
+        Dialer.closeQuietly(channel);
     }
 }

@@ -92,7 +92,13 @@ public record Identity(
 
     /** A node of this version that goes by its id. */
     public Identity(NodeId node, UUID boot, PeerAddress address, Duration age) {
-        this(node, boot, address, age, true, Optional.empty(), true, true, Standing.UNKNOWN, true, true);
+        this(node, boot, address, age, Optional.empty(), Standing.UNKNOWN);
+    }
+
+    /** A node with all capabilities of this version. */
+    public Identity(
+            NodeId node, UUID boot, PeerAddress address, Duration age, Optional<String> hostName, Standing standing) {
+        this(node, boot, address, age, true, hostName, true, true, standing, true, true);
     }
 
     /** Stored clients and {@link LinkKind#CONFIG} came with the same version, and share a bit. */

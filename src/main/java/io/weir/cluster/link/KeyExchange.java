@@ -53,7 +53,7 @@ final class KeyExchange {
         EphemeralKey own = ephemeralKeys.get();
         write(own.publicKey(), BY_CALLER);
         out.flush();
-        return agree(own, readKey(BY_CALLED));
+        return SessionKeys.derive(shared, own.agree(readKey(BY_CALLED)), transcript);
     }
 
     /**
@@ -68,11 +68,7 @@ final class KeyExchange {
         proved.run();
         EphemeralKey own = ephemeralKeys.get();
         write(own.publicKey(), BY_CALLED);
-        return agree(own, callers);
-    }
-
-    private SessionKeys agree(EphemeralKey own, byte[] other) throws RefusedLinkException {
-        return SessionKeys.of(shared, own.agree(other), transcript);
+        return SessionKeys.derive(shared, own.agree(callers), transcript);
     }
 
     private void write(byte[] publicKey, byte[] purpose) throws IOException {

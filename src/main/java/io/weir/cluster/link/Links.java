@@ -21,6 +21,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -153,13 +154,7 @@ public final class Links implements AutoCloseable {
     /** Closes all connections with a dead node. */
     public void forget(UUID boot, PeerAddress address) {
         acceptor.forget(boot);
-        onDemand.entrySet().removeIf(route -> {
-            boolean gone = route.getKey().callee().address().equals(address);
-            if (gone) {
-                route.getValue().close();
-            }
-            return gone;
-        });
+        closeOnDemand((route, _) -> route.callee().address().equals(address));
     }
 
     /** Why the last connection to an address failed; empty if it did not, or if nothing was sent lately. */
@@ -186,13 +181,14 @@ public final class Links implements AutoCloseable {
 
     private void maintain() {
         outgoingLinks().forEach(OutgoingLink::closeIfSilent);
-        Set<Map.Entry<Route, OutgoingLink>> routes = onDemand.entrySet();
-        routes.removeIf(route -> {
-            boolean idle = route.getValue().isIdle(IDLE_MILLIS);
-            if (idle) {
-                route.getValue().close();
+        closeOnDemand((_, link) -> link.isIdle(IDLE_MILLIS));
+    }
+
+    private void closeOnDemand(BiPredicate<Route, OutgoingLink> isUnused) {
+        onDemand.forEach((route, link) -> {
+            if (isUnused.test(route, link) && onDemand.remove(route, link)) {
+                link.close();
             }
-            return idle;
         });
     }
 

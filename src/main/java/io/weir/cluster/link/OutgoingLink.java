@@ -83,12 +83,14 @@ public final class OutgoingLink implements AutoCloseable {
 
     /** Id of the current connection's key; empty without a connection. */
     Optional<Long> key() {
-        return current.map(DialedConnection::key);
+        return current.map(DialedConnection::session).map(Session::key);
     }
 
     /** Whether the current connection lacks forward secrecy; then also its peer. */
     Optional<Identity> withoutForwardSecrecy() {
-        return current.filter(DialedConnection::lacksForwardSecrecy).map(DialedConnection::peer);
+        return current.map(DialedConnection::session)
+                .filter(Session::lacksForwardSecrecy)
+                .map(Session::peer);
     }
 
     /** Why the last connection failed or broke; empty if it is up or was never tried. */
@@ -159,7 +161,7 @@ public final class OutgoingLink implements AutoCloseable {
                     current = Optional.of(outgoing);
                     failure = Optional.empty();
                     connected = true;
-                    up(outgoing.peer());
+                    up(outgoing.session().peer());
                     pump(outgoing);
                 }
             } while (reconnecting && !closed);

@@ -1,8 +1,8 @@
 package io.weir.cluster.link;
 
 import java.nio.ByteBuffer;
-import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.LinkedHashSet;
+import java.util.SequencedSet;
 import java.util.UUID;
 
 /**
@@ -13,17 +13,14 @@ final class RecentNonces {
 
     private static final int REMEMBERED = 4096;
 
-    private final Map<UUID, Boolean> last = new LinkedHashMap<>() {
-        private static final long serialVersionUID = 1;
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<UUID, Boolean> eldest) {
-            return size() > REMEMBERED;
-        }
-    };
+    private final SequencedSet<UUID> last = new LinkedHashSet<>();
 
     synchronized boolean isNew(byte[] nonce) {
         ByteBuffer bytes = ByteBuffer.wrap(nonce);
-        return last.put(new UUID(bytes.getLong(), bytes.getLong()), true) == null;
+        boolean isNew = last.add(new UUID(bytes.getLong(), bytes.getLong()));
+        if (last.size() > REMEMBERED) {
+            last.removeFirst();
+        }
+        return isNew;
     }
 }

@@ -21,12 +21,8 @@ record SessionKeys(Optional<SessionCipher> byCaller, Optional<SessionCipher> byC
                 .orElseGet(() -> new SessionKeys(Optional.empty(), Optional.empty(), false));
     }
 
-    /** @param secret of the ephemeral keys */
-    static SessionKeys of(ClusterKey key, byte[] secret, Transcript all) {
-        return derive(key, secret, all);
-    }
-
-    private static SessionKeys derive(ClusterKey key, byte[] secret, Transcript transcript) {
+    /** @param secret the secret of the ephemeral keys; empty without forward secrecy */
+    static SessionKeys derive(ClusterKey key, byte[] secret, Transcript transcript) {
         byte[] salt = transcript.hash();
         return new SessionKeys(
                 Optional.of(new SessionCipher(key.derive(secret, salt, BY_CALLER))),

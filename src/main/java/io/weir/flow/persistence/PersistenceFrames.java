@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.flow.persistence;
 
+import io.weir.flow.Frames;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
-import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ public final class PersistenceFrames {
     private PersistenceFrames() {}
 
     /** Whether a frame on a link for flows is one of these, of whichever version. */
-    public static boolean isOne(byte[] frame) {
+    public static boolean isPersistenceFrame(byte[] frame) {
         return frame.length > 0 && frame[0] < 0;
     }
 
@@ -64,31 +64,24 @@ public final class PersistenceFrames {
      * @throws IllegalArgumentException if it is malformed
      */
     static List<PersistenceEntry> read(byte[] frame) {
-        List<PersistenceEntry> entries = new ArrayList<>();
-        ByteBuffer in = ByteBuffer.wrap(frame);
-        try {
-            boolean isKnown = in.get() == VERSION;
-            while (isKnown && in.hasRemaining()) {
-                PersistenceEntry.Key key = new PersistenceEntry.Key(
-                        in.getInt(), new Cidr(IpAddress.ofBytes(address(in)), in.get() & 0xff));
-                byte[] server = address(in);
-                entries.add(new PersistenceEntry(
-                        key,
-                        server.length == 0
-                                ? Optional.empty()
-                                : Optional.of(new Endpoint(IpAddress.ofBytes(server), Optional.empty(), in.getChar())),
-                        Duration.ofMillis(Integer.toUnsignedLong(in.getInt())),
-                        Duration.ofMillis(Integer.toUnsignedLong(in.getInt()))));
-            }
-        } catch (BufferUnderflowException cut) {
-            throw new IllegalArgumentException("a frame of stored clients ends within an entry", cut);
-        }
-        return entries;
+        return frame.length > 0 && frame[0] != VERSION ? List.of() : Frames.parse(frame, PersistenceFrames::entries);
     }
 
-    private static byte[] address(ByteBuffer in) {
-        byte[] bytes = new byte[in.get() & 0xff];
-        in.get(bytes);
-        return bytes;
+    private static List<PersistenceEntry> entries(ByteBuffer in) {
+        List<PersistenceEntry> entries = new ArrayList<>();
+        in.get(); // the version
+        while (in.hasRemaining()) {
+            PersistenceEntry.Key key = new PersistenceEntry.Key(
+                    in.getInt(), new Cidr(IpAddress.ofBytes(Frames.bytes(in)), in.get() & 0xff));
+            byte[] server = Frames.bytes(in);
+            entries.add(new PersistenceEntry(
+                    key,
+                    server.length == 0
+                            ? Optional.empty()
+                            : Optional.of(new Endpoint(IpAddress.ofBytes(server), Optional.empty(), in.getChar())),
+                    Duration.ofMillis(Integer.toUnsignedLong(in.getInt())),
+                    Duration.ofMillis(Integer.toUnsignedLong(in.getInt()))));
+        }
+        return entries;
     }
 }

@@ -64,7 +64,7 @@ class DrainCountsTest extends FactExchangeFixture {
     void connections_of_a_peer_that_is_gone_are_waited_for_until_none_are_held_for_whoever_claims_them() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         Set<NodeId> held = new HashSet<>(Set.of(PEER));
-        exchange.unclaimedFlows(held::contains);
+        exchange.drains().unclaimedFlows(held::contains);
         counted(exchange, 3);
         exchange.died(PEER, at(1_000));
         exchange.tick(at(30_000));
@@ -93,7 +93,7 @@ class DrainCountsTest extends FactExchangeFixture {
     @Test
     void where_connections_are_counted_rarely_those_of_a_peer_that_is_gone_are_waited_for_longer() {
         FactExchange exchange = exchange(Sync.DEFAULT);
-        exchange.drainCountInterval(Duration.ofSeconds(30));
+        exchange.drains().drainCountInterval(Duration.ofSeconds(30));
         exchange.died(PEER, at(0));
         exchange.tick(at(59_999));
         assertThat(news.participants).containsExactly(PEER);

@@ -91,11 +91,7 @@ abstract class FactExchangeFixture {
     }
 
     static FactFrame read(byte[] frame) {
-        try {
-            return FactReader.read(frame);
-        } catch (MalformedFactsException impossible) {
-            throw new AssertionError(impossible);
-        }
+        return FactReader.read(frame);
     }
 
     static ClockReading at(long now) {

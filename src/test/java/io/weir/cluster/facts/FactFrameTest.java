@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.weir.cluster.facts.FactFrame.AgedFact;
 import io.weir.cluster.facts.FactFrame.Count;
+import io.weir.flow.Frames;
 import io.weir.model.Endpoint;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
@@ -42,8 +43,8 @@ class FactFrameTest {
             byte[] whole = written(frame(random)).getFirst();
             byte[] part = Arrays.copyOf(whole, random.nextInt(whole.length));
             byte[] more = Arrays.copyOf(whole, whole.length + 1);
-            assertThatThrownBy(() -> FactReader.read(part)).isInstanceOf(MalformedFactsException.class);
-            assertThatThrownBy(() -> FactReader.read(more)).isInstanceOf(MalformedFactsException.class);
+            assertThatThrownBy(() -> FactReader.read(part)).isInstanceOf(Frames.MalformedException.class);
+            assertThatThrownBy(() -> FactReader.read(more)).isInstanceOf(Frames.MalformedException.class);
         });
     }
 
@@ -58,7 +59,7 @@ class FactFrameTest {
             try {
                 FactFrame read = FactReader.read(bytes);
                 assertThat(read).isEqualTo(FactReader.read(written(read).getFirst()));
-            } catch (MalformedFactsException expected) {
+            } catch (Frames.MalformedException expected) {
                 assertThat(expected.getMessage()).isNotBlank();
             }
         });
@@ -75,14 +76,14 @@ class FactFrameTest {
             }
             try {
                 FactReader.read(noise);
-            } catch (MalformedFactsException expected) {
+            } catch (Frames.MalformedException expected) {
                 assertThat(expected.getMessage()).isNotBlank();
             }
         });
     }
 
     @Test
-    void many_facts_go_into_frames_of_the_length_that_was_asked_for() throws MalformedFactsException {
+    void many_facts_go_into_frames_of_the_length_that_was_asked_for() {
         Random random = Seed.random(1);
         List<AgedFact> told = new ArrayList<>();
         for (int i = 0; i < 2_000; i++) {
@@ -122,7 +123,7 @@ class FactFrameTest {
             case FactFrame.Digest digest -> List.of(FactWriter.digest(digest));
             case FactFrame.Wanted wanted -> List.of(FactWriter.wanted(wanted.buckets()));
             case FactFrame.Done done -> List.of(FactWriter.done(done.checks()));
-            case FactFrame.Results results -> List.of(FactWriter.dissent(results.all()));
+            case FactFrame.Results results -> List.of(FactWriter.results(results.all()));
             case FactFrame.Counts counts -> FactWriter.counts(counts.counts());
         };
     }

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cluster;
+
+import io.weir.cluster.link.Identity;
+import io.weir.cluster.link.PeerAddress;
+import io.weir.model.LogPause;
+import java.time.Duration;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Decides which of two nodes with the same name stays in the cluster: the one that started first. */
+final class NameClash {
+
+    private static final Logger LOG = LoggerFactory.getLogger(NameClash.class);
+
+    /** A peer's age arrives late by a round trip. Of nodes that started within this time, the lower boot id wins. */
+    private static final Duration SIMULTANEOUS = Duration.ofSeconds(5);
+
+    /** The other node connects every second. */
+    private final LogPause warnings = new LogPause(Duration.ofMinutes(1), System::nanoTime);
+
+    private volatile Optional<PeerAddress> older = Optional.empty();
+
+    /** @return true once, if this node must leave the cluster */
+    synchronized boolean mustLeave(Identity self, Identity other) {
+        Duration lead = other.age().minus(self.age());
+        boolean isOtherOlder = lead.abs().compareTo(SIMULTANEOUS) > 0
+                ? lead.isPositive()
+                : self.boot().compareTo(other.boot()) > 0;
+        if (!isOtherOlder) {
+            warnings.write(more -> LOG.warn(
+                    "cluster: the node at {} is called {} as this one, which was there before it: it has to stay out{}",
+                    other.address(),
+                    other.node(),
+                    more));
+        } else if (older.isEmpty()) {
+            older = Optional.of(other.address());
+            LOG.error(
+                    "cluster: the node at {} is called {} as this one and was there before it: this node takes no part. Give it"
+                            + " another :node-id, or with \"auto\" remove the file that keeps it, and start it again",
+                    other.address(),
+                    other.node());
+            return true;
+        }
+        return false;
+    }
+
+    Optional<PeerAddress> older() {
+        return older;
+    }
+}

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cluster;
+
+import io.weir.cluster.link.LinkKind;
+import io.weir.cluster.link.Links;
+import io.weir.cluster.link.PeerAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Chooses the addresses at which missing peers are contacted, and warns if no seed answers. */
+final class PeerSearch {
+
+    private static final Logger LOG = LoggerFactory.getLogger(PeerSearch.class);
+
+    private final MissingPeers missing;
+    private final Aliases aliases;
+    private final IsolationAlarm isolation;
+
+    PeerSearch(List<PeerAddress> seeds, PeerAddress self, Aliases aliases, Duration alarmDelay) {
+        this.missing = new MissingPeers(seeds, self);
+        this.aliases = aliases;
+        this.isolation = new IsolationAlarm(alarmDelay, System.nanoTime());
+    }
+
+    void seeds(List<PeerAddress> seeds) {
+        missing.seeds(seeds);
+    }
+
+    /** Records the address of a peer that has completed a handshake. */
+    void met(PeerAddress peer) {
+        missing.met(peer);
+        missing.expect(there -> aliases.lastOwner(there).equals(peer));
+    }
+
+    /** Stops expecting a peer at its address and at its aliases. */
+    void forget(PeerAddress peer) {
+        missing.forget(there -> aliases.lastOwner(there).equals(peer));
+    }
+
+    /** Updates the isolation alarm, and returns the next addresses to try. */
+    List<PeerAddress> next(boolean hasPeers, Links links) {
+        IsolationAlarm.Change change =
+                isolation.update(!hasPeers && !missing.seeds().isEmpty(), System.nanoTime());
+        if (change == IsolationAlarm.Change.ALONE) {
+            alone(links).ifPresent(why -> LOG.warn("cluster: {}", why));
+        } else if (change == IsolationAlarm.Change.OVER && hasPeers) {
+            LOG.info("cluster: this node is not alone any more");
+        }
+        return missing.next(there -> aliases.leadsToMember(there, System.nanoTime()));
+    }
+
+    /** See {@link Membership#alone}. */
+    Optional<String> alone(Links links) {
+        return Optional.of(missing.seeds().stream()
+                        .map(seed -> seed + " ("
+                                + links.failure(seed, LinkKind.CONTROL).orElse("no answer") + ")")
+                        .collect(Collectors.joining(", ")))
+                .filter(seeds -> isolation.isRaised() && !seeds.isEmpty())
+                .map(seeds -> "no seed answers: " + seeds + "; this node is alone until one does");
+    }
+}
