@@ -27,6 +27,18 @@ public final class CommandFailure extends RuntimeException {
         this.problems = List.copyOf(problems);
     }
 
+    /** A failure with {@link ExitCode#USAGE}. */
+    public static CommandFailure usage(String problem) {
+        return new CommandFailure(ExitCode.USAGE, problem);
+    }
+
+    /** Throws {@link #usage} if the condition holds. */
+    public static void refuseIf(boolean condition, String problem) {
+        if (condition) {
+            throw usage(problem);
+        }
+    }
+
     public int exitCode() {
         return exitCode;
     }

@@ -1,12 +1,9 @@
 package io.weir.cli;
 
 import io.weir.config.setup.Network;
-import io.weir.model.Change;
 import io.weir.model.Desired;
-import io.weir.model.Flow;
 import io.weir.model.NodeLocation;
 import io.weir.model.Settings;
-import io.weir.model.TranslatedSource;
 import io.weir.node.RunRequest;
 import io.weir.node.RunningNode;
 import io.weir.node.host.Finding;
@@ -15,7 +12,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BiPredicate;
 
 /** The services that the commands need from other packages. Every method throws {@link CommandFailure} if it fails. */
 public interface CommandServices {
@@ -26,6 +22,11 @@ public interface CommandServices {
     /** The value of an environment variable. */
     default Optional<String> environment(String name) {
         return Optional.ofNullable(System.getenv(name));
+    }
+
+    /** The value of an environment variable. A blank one counts as unset, because scripts often pass empty values. */
+    default Optional<String> nonBlank(String variable) {
+        return environment(variable).filter(value -> !value.isBlank());
     }
 
     /** Asks the user a question in the terminal. Returns the answer; empty without a terminal. */
@@ -43,9 +44,6 @@ public interface CommandServices {
                 .filter(Console::isTerminal)
                 .map(console -> console.readLine("%s", question));
     }
-
-    /** The text of a configuration file, whatever it says. */
-    String text(Path file);
 
     /** Reads and validates a configuration file. */
     Configuration load(Path file);
@@ -103,36 +101,8 @@ public interface CommandServices {
     /** Starts a node: attaches the data path, or takes over an existing one. Returns once packets are forwarded. */
     RunningNode start(RunRequest request);
 
-    /**
-     * Tells the node on a pin path to reload its configuration file, and waits for the result.
-     *
-     * @return what has changed
-     */
-    List<Change> reload(Path pinPath);
-
-    /**
-     * What a configuration would change in a running one.
-     *
-     * @param running in the format of the admin API: with the keys of the configuration file, and without secrets
-     */
-    List<Change> difference(Map<?, ?> running, Desired wanted);
-
-    /** What a configuration would change in the one that the node on a pin path runs. */
-    List<Change> difference(Path pinPath, Desired wanted);
-
-    /**
-     * Removes the data path under a pin path.
-     *
-     * @param force also removes it when this host has VIPs by VRRP
-     * @return what was removed, one line each; empty if there was nothing
-     */
-    List<String> detach(Path pinPath, boolean force);
-
-    /** The status of a pinned data path. */
-    StatusView status(Path pinPath);
-
-    /** Visits the connections of the pinned flow table until the visitor returns false. */
-    void connections(Path pinPath, BiPredicate<Flow, Optional<TranslatedSource>> visitor);
+    /** Access to the node and the data path under a pin path, without the admin API. */
+    PinnedNode pinned(Path pinPath);
 
     /** The network of this host. */
     Network network();

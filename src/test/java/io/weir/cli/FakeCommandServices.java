@@ -1,8 +1,5 @@
 package io.weir.cli;
 
-import io.weir.config.Changes;
-import io.weir.config.ConfigFile;
-import io.weir.config.ConfigParts;
 import io.weir.config.setup.Network;
 import io.weir.model.Change;
 import io.weir.model.Cidr;
@@ -140,62 +137,71 @@ public final class FakeCommandServices implements CommandServices {
     }
 
     @Override
-    public List<Change> reload(Path pinPath) {
-        if (pinPath.equals(Path.of("/none"))) {
-            throw new CommandFailure(ExitCode.UNREACHABLE, "no weir runs on /none");
+    public PinnedNode pinned(Path pinPath) {
+        return new FakePins(pinPath);
+    }
+
+    private final class FakePins implements PinnedNode {
+        private final Path pinPath;
+
+        FakePins(Path pinPath) {
+            this.pinPath = pinPath;
         }
-        return CHANGES;
-    }
 
-    @Override
-    public List<Change> difference(Map<?, ?> running, Desired wanted) {
-        return Changes.between(ConfigParts.file(running).desired(), wanted);
-    }
-
-    @Override
-    public List<Change> difference(Path pinPath, Desired wanted) {
-        return CHANGES;
-    }
-
-    @Override
-    public List<String> detach(Path pinPath, boolean force) {
-        if (pinPath.equals(Path.of("/broken"))) {
-            throw new IllegalStateException("broken");
+        @Override
+        public List<Change> reload() {
+            if (pinPath.equals(Path.of("/none"))) {
+                throw new CommandFailure(ExitCode.UNREACHABLE, "no weir runs on /none");
+            }
+            return CHANGES;
         }
-        detached = pinPath;
-        forced = force;
-        return List.of("removed 3 pins");
-    }
 
-    @Override
-    public StatusView status(Path pinPath) {
-        if (pinPath.equals(Path.of("/none"))) {
-            throw new CommandFailure(ExitCode.UNREACHABLE, "nothing is pinned under /none");
+        @Override
+        public List<Change> difference(Desired wanted) {
+            return CHANGES;
         }
-        return new StatusView(
-                elsewhere.isPresent() ? List.of() : List.of(new StatusView.InterfaceView("eth0", "tc")),
-                elsewhere,
-                List.of(new StatusView.ListenerView("192.0.2.80:80", "tcp", Map.of("10.0.0.1:80", 100.0))),
-                List.of(),
-                List.of(),
-                List.of(new StatusView.TargetView("10.0.0.1:80", 20, new StatusView.VolumeView(1, 3, 300, 4, 4000))),
-                List.of(new StatusView.VerdictView("passed", "not_service", 7)),
-                0,
-                obstacles);
-    }
 
-    @Override
-    public void connections(Path pinPath, BiPredicate<Flow, Optional<TranslatedSource>> visitor) {
-        Flow flow = new Flow(
-                new Flow.Peer(IpAddress.parse("192.0.2.1"), 4000),
-                new Flow.Peer(IpAddress.parse("192.0.2.80"), 80),
-                new Flow.Peer(IpAddress.parse("10.0.0.1"), 80),
-                Protocol.TCP,
-                Flow.State.ESTABLISHED,
-                Duration.ZERO,
-                Duration.ofSeconds(9),
-                totals);
-        visitor.test(flow, Optional.empty());
+        @Override
+        public List<String> detach(boolean force) {
+            if (pinPath.equals(Path.of("/broken"))) {
+                throw new IllegalStateException("broken");
+            }
+            detached = pinPath;
+            forced = force;
+            return List.of("removed 3 pins");
+        }
+
+        @Override
+        public StatusView status() {
+            if (pinPath.equals(Path.of("/none"))) {
+                throw new CommandFailure(ExitCode.UNREACHABLE, "nothing is pinned under /none");
+            }
+            return new StatusView(
+                    elsewhere.isPresent() ? List.of() : List.of(new StatusView.InterfaceView("eth0", "tc")),
+                    elsewhere,
+                    List.of(new StatusView.ListenerView("192.0.2.80:80", "tcp", Map.of("10.0.0.1:80", 100.0))),
+                    List.of(),
+                    List.of(),
+                    List.of(new StatusView.TargetView(
+                            "10.0.0.1:80", 20, new StatusView.VolumeView(1, 3, 300, 4, 4000))),
+                    List.of(new StatusView.VerdictView("passed", "not_service", 7)),
+                    0,
+                    obstacles);
+        }
+
+        @Override
+        public void connections(BiPredicate<Flow, Optional<TranslatedSource>> visitor) {
+            Flow flow = new Flow(
+                    new Flow.Peer(IpAddress.parse("192.0.2.1"), 4000),
+                    new Flow.Peer(IpAddress.parse("192.0.2.80"), 80),
+                    new Flow.Peer(IpAddress.parse("10.0.0.1"), 80),
+                    Protocol.TCP,
+                    Flow.State.ESTABLISHED,
+                    Duration.ZERO,
+                    Duration.ofSeconds(9),
+                    totals);
+            visitor.test(flow, Optional.empty());
+        }
     }
 
     @Override
@@ -246,11 +252,6 @@ public final class FakeCommandServices implements CommandServices {
     @Override
     public List<Finding> examine(Path config) {
         return findings;
-    }
-
-    @Override
-    public String text(Path file) {
-        return ConfigFile.revisionText(file);
     }
 
     public String token = "";

@@ -1,7 +1,8 @@
 package io.weir.cli.client;
 
+import static io.weir.cli.CommandFailure.refuseIf;
+
 import io.weir.cli.CommandFailure;
-import io.weir.cli.ExitCode;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -20,9 +21,9 @@ public final class FileArgument {
      * @throws CommandFailure if both are given and differ
      */
     public Optional<Path> or(@Nullable Path option) {
-        if (file != null && option != null && !file.equals(option)) {
-            throw new CommandFailure(ExitCode.USAGE, "one configuration at a time: " + file + ", or -c " + option);
-        }
+        refuseIf(
+                file != null && option != null && !file.equals(option),
+                "one configuration at a time: " + file + ", or -c " + option);
         return Optional.ofNullable(file == null ? option : file);
     }
 }

@@ -1,5 +1,7 @@
 package io.weir.cli.client;
 
+import static io.weir.cli.CommandFailure.refuseIf;
+
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ControlCharacters;
@@ -55,7 +57,8 @@ public record NodeAddress(
                 named.orElseGet(() -> url(api.orElse(AdminApi.DEFAULT))),
                 options.keyFile(services)
                         .map(NodeAddress::read)
-                        .or(() -> options.key(services)
+                        // The key has no option, because every user of the host can read command lines.
+                        .or(() -> services.nonBlank("WEIR_KEY")
                                 .map(text -> key(text.getBytes(StandardCharsets.UTF_8), "WEIR_KEY")))
                         .or(() -> api.flatMap(NodeAddress::key)),
                 options.caFile(services)
@@ -95,8 +98,7 @@ public record NodeAddress(
         try {
             URI url = new URI(given);
             if (url.getUserInfo() != null) {
-                throw new CommandFailure(
-                        ExitCode.USAGE,
+                throw CommandFailure.usage(
                         "the address of an admin API has no user and no password: name the file of the key with --key-file");
             }
             boolean isWeb = "http".equals(url.getScheme()) || "https".equals(url.getScheme());
@@ -109,10 +111,8 @@ public record NodeAddress(
         } catch (URISyntaxException wrong) {
             // reported below
         }
-        throw new CommandFailure(
-                ExitCode.USAGE,
-                "'" + text.replaceFirst("//.*@", "//")
-                        + "' is no address of an admin API: write it as http://127.0.0.1:8081");
+        throw CommandFailure.usage("'" + text.replaceFirst("//.*@", "//")
+                + "' is no address of an admin API: write it as http://127.0.0.1:8081");
     }
 
     private static URI url(AdminApi api) {
@@ -139,7 +139,7 @@ public record NodeAddress(
         try {
             return key(Files.readAllBytes(file), what);
         } catch (NoSuchFileException missing) { // no cause: it has the name
-            throw new CommandFailure(ExitCode.USAGE, what + " cannot be read: it does not exist; name another one");
+            throw CommandFailure.usage(what + " cannot be read: it does not exist; name another one");
         } catch (IOException unreadable) {
             throw new CommandFailure(
                     ExitCode.USAGE,
@@ -155,9 +155,7 @@ public record NodeAddress(
      */
     private static String key(byte[] text, String what) {
         String key = KeyFile.text(text);
-        if (!key.matches("[\\x21-\\x7e]+")) {
-            throw new CommandFailure(ExitCode.USAGE, what + " holds no key: a key is one line without blanks");
-        }
+        refuseIf(!key.matches("[\\x21-\\x7e]+"), what + " holds no key: a key is one line without blanks");
         return key;
     }
 

@@ -38,14 +38,8 @@ public final class NodeOptions {
             description = "Configuration file of the node: its address, key and certificate (or WEIR_CONFIG)")
     private @Nullable Path config;
 
-    /**
-     * The value of an option, or else of its environment variable. An empty variable counts as missing, because scripts
-     * often leave it so.
-     */
     private static Optional<String> optionOr(@Nullable Object option, CommandServices services, String variable) {
-        return option == null
-                ? services.environment(variable).filter(value -> !value.isBlank())
-                : Optional.of(option.toString());
+        return option == null ? services.nonBlank(variable) : Optional.of(option.toString());
     }
 
     Optional<String> url(CommandServices services) {
@@ -54,11 +48,6 @@ public final class NodeOptions {
 
     Optional<Path> keyFile(CommandServices services) {
         return optionOr(keyFile, services, "WEIR_KEY_FILE").map(Path::of);
-    }
-
-    /** The key. It only comes from the environment, because every user of the host can read command lines. */
-    Optional<String> key(CommandServices services) {
-        return optionOr(null, services, "WEIR_KEY");
     }
 
     Optional<Path> caFile(CommandServices services) {

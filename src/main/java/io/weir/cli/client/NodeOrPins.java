@@ -65,10 +65,8 @@ public final class NodeOrPins {
             CommandServices services, Function<NodeClient, T> ofNode, Function<Path, T> ofPins, Consumer<String> note) {
         if (pins != null) {
             if (!node.given().isEmpty()) {
-                throw new CommandFailure(
-                        ExitCode.USAGE,
-                        node.given().getFirst()
-                                + " and --pin-path cannot go together: with --pin-path no node is asked");
+                throw CommandFailure.usage(node.given().getFirst()
+                        + " and --pin-path cannot go together: with --pin-path no node is asked");
             }
             if (!checksFile) {
                 PinOptions.requireSame(pins, node.givenConfig(), services, note);

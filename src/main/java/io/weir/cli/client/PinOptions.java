@@ -1,8 +1,9 @@
 package io.weir.cli.client;
 
+import static io.weir.cli.CommandFailure.refuseIf;
+
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
-import io.weir.cli.ExitCode;
 import io.weir.model.NodeLocation;
 import io.weir.model.Settings;
 import java.nio.file.Path;
@@ -35,9 +36,7 @@ public final class PinOptions {
             return path;
         }
         return Optional.ofNullable(config)
-                .or(() -> services.environment("WEIR_CONFIG")
-                        .filter(name -> !name.isBlank())
-                        .map(Path::of))
+                .or(() -> services.nonBlank("WEIR_CONFIG").map(Path::of))
                 .map(file -> pinPath(file, services, note))
                 .orElse(Settings.DEFAULT.pinPath());
     }
@@ -48,8 +47,7 @@ public final class PinOptions {
                 .map(NodeLocation::pinPath)
                 .filter(configured -> !configured.equals(option.normalize()))
                 .ifPresent(configured -> {
-                    throw new CommandFailure(
-                            ExitCode.USAGE,
+                    throw CommandFailure.usage(
                             "one data path at a time: --pin-path " + option + ", or that of -c, " + configured);
                 });
     }
@@ -61,11 +59,9 @@ public final class PinOptions {
                 .map(NodeLocation::pinPath)
                 .orElse(Settings.DEFAULT.pinPath());
         errors.forEach(note);
-        if (!errors.isEmpty() && pins.equals(Settings.DEFAULT.pinPath())) {
-            throw new CommandFailure(
-                    ExitCode.USAGE,
-                    config + " does not tell which data path is meant: name it, as in --pin-path " + pins);
-        }
+        refuseIf(
+                !errors.isEmpty() && pins.equals(Settings.DEFAULT.pinPath()),
+                config + " does not tell which data path is meant: name it, as in --pin-path " + pins);
         return pins;
     }
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.commands;
 
-import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import java.nio.file.Path;
@@ -26,10 +25,6 @@ final class ApplyCommand extends TextCommand {
             names = "--restore",
             description = "Restore a backup made with 'weir history current', replacing all later changes")
     private boolean restore;
-
-    ApplyCommand(CommandServices services) {
-        super(services);
-    }
 
     @Override
     boolean isRestore() {

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.commands;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import static io.weir.cli.CommandFailure.refuseIf;
+
 import io.weir.cli.CommandFailure;
-import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.config.setup.BackendDraft;
 import io.weir.config.setup.TunnelPath;
@@ -37,8 +36,6 @@ final class BackendCommand extends PrintingCommand {
     private static final int MIN_MTU = 1280;
     private static final int MAX_MTU = 65_535;
 
-    private final CommandServices services;
-
     @Parameters(paramLabel = "PROXY", description = "The proxy's name")
     private String name = "";
 
@@ -64,30 +61,25 @@ final class BackendCommand extends PrintingCommand {
                     "The MTU of the path from the nodes to the servers (default: that of this host's interface, at most 1500)")
     private @Nullable Integer mtu;
 
-    BackendCommand(CommandServices services) {
-        this.services = services;
-    }
+    /** The script as JSON. */
+    record ScriptView(String unitName, String unit, List<String> commands) {}
 
     @Override
     public Integer call() {
-        Path config = RunOptions.config(Optional.ofNullable(given), services);
-        Desired desired = services.served(services.load(config).desired(), config);
+        Path config = RunOptions.config(Optional.ofNullable(given), services());
+        Desired desired = services().served(services().load(config).desired(), config);
         Proxy proxy = desired.proxies().stream()
                 .filter(one -> one.name().equals(name))
                 .findFirst()
-                .orElseThrow(() -> new CommandFailure(
-                        ExitCode.USAGE, config + " has no proxy '" + name + "'; weir check lists its proxies"));
+                .orElseThrow(() ->
+                        CommandFailure.usage(config + " has no proxy '" + name + "'; weir check lists its proxies"));
         BackendDraft draft = BackendDraft.of(proxy, path(TunnelPath.fromThisHost(proxy, desired.settings())))
                 .orElseThrow(() -> new CommandFailure(ExitCode.USAGE, BackendDraft.notDsrMessage(name)));
         draft.missingSendersError().ifPresent(message -> {
             throw new CommandFailure(ExitCode.USAGE, message);
         });
 
-        ObjectNode view = JsonNodeFactory.instance
-                .objectNode()
-                .put("unit-name", draft.unitName())
-                .put("unit", draft.unit());
-        draft.commands().forEach(view.putArray("commands")::add);
+        ScriptView view = new ScriptView(draft.unitName(), draft.unit(), draft.commands());
         show(
                 view,
                 () -> out().print("""
@@ -112,10 +104,9 @@ final class BackendCommand extends PrintingCommand {
     }
 
     private TunnelPath path(TunnelPath found) {
-        if (mtu != null && (mtu < MIN_MTU || mtu > MAX_MTU)) {
-            throw new CommandFailure(
-                    ExitCode.USAGE, "--mtu must be from " + MIN_MTU + " to " + MAX_MTU + ", not " + mtu);
-        }
+        refuseIf(
+                mtu != null && (mtu < MIN_MTU || mtu > MAX_MTU),
+                "--mtu must be from " + MIN_MTU + " to " + MAX_MTU + ", not " + mtu);
         try {
             return new TunnelPath(
                     senders.isEmpty()

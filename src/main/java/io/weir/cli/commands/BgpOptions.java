@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.commands;
 
-import io.weir.cli.CommandFailure;
-import io.weir.cli.ExitCode;
+import static io.weir.cli.CommandFailure.refuseIf;
+
 import io.weir.cli.setup.SetupQuestions;
 import io.weir.config.setup.SetupRequest;
 import java.util.ArrayList;
@@ -37,10 +37,9 @@ final class BgpOptions {
 
     /** @param morePeers all values of --peer but the first */
     Optional<SetupRequest.Peering> peering(List<String> morePeers) {
-        if (routers.isEmpty() && (as != null || routerAs != null || !morePeers.isEmpty())) {
-            throw new CommandFailure(
-                    ExitCode.USAGE, "--as, --router-as and a second --peer are for BGP: name a router with --bgp");
-        }
+        refuseIf(
+                routers.isEmpty() && (as != null || routerAs != null || !morePeers.isEmpty()),
+                "--as, --router-as and a second --peer are for BGP: name a router with --bgp");
         return routers.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new SetupRequest.Peering(
@@ -51,9 +50,8 @@ final class BgpOptions {
     }
 
     private static Optional<Long> number(String option, @Nullable Long number) {
-        if (number != null && (number < 1 || number > LAST_AS)) {
-            throw new CommandFailure(ExitCode.USAGE, option + " is 1 to " + LAST_AS + ", not " + number);
-        }
+        refuseIf(
+                number != null && (number < 1 || number > LAST_AS), option + " is 1 to " + LAST_AS + ", not " + number);
         return Optional.ofNullable(number);
     }
 }

@@ -1,8 +1,6 @@
 package io.weir.cli.commands;
 
-import io.weir.cli.CliJson;
 import io.weir.cli.CommandFailure;
-import io.weir.cli.CommandServices;
 import io.weir.cli.Configuration;
 import io.weir.cli.ExitCode;
 import io.weir.cli.client.FileArgument;
@@ -11,7 +9,6 @@ import io.weir.cli.render.ChangesPage;
 import io.weir.cli.render.ConfigurationSummary;
 import io.weir.model.Change;
 import io.weir.model.Desired;
-import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -38,8 +35,6 @@ import picocli.CommandLine.Option;
         })
 final class CheckCommand extends PrintingCommand {
 
-    private final CommandServices services;
-
     @Mixin
     private final NodeOrPins source = new NodeOrPins();
 
@@ -49,44 +44,40 @@ final class CheckCommand extends PrintingCommand {
     @Option(names = "--diff", description = "Say what a reload would change")
     private boolean diff;
 
-    CheckCommand(CommandServices services) {
-        this.services = services;
-    }
-
     @Override
     public Integer call() {
         if (!diff && (isJson() || !source.given().isEmpty())) {
             String option = isJson() ? "--json" : source.given().getFirst();
-            throw new CommandFailure(ExitCode.USAGE, option + " goes with --diff");
+            throw CommandFailure.usage(option + " goes with --diff");
         }
         source.config(file);
-        Path config = source.config(services).orElse(RunOptions.DEFAULT_CONFIG);
-        Configuration configuration = services.check(config);
+        Path config = source.config(services()).orElse(RunOptions.DEFAULT_CONFIG);
+        Configuration configuration = services().check(config);
         configuration.requireUsableFiles();
         Desired desired = configuration.desired();
-        PrintWriter out = out();
         boolean json = isJson();
-        List<String> stoppers = services.stopsService(config, desired);
+        List<String> stoppers = services().stopsService(config, desired);
         if (!json) {
             // The package does not upgrade a host that forwards to a file of which this line says "no proxy".
             boolean isJoined =
                     desired.settings().revisions() && desired.proxies().isEmpty();
-            out.println(config + " is valid: "
+            out().println(config + " is valid: "
                     + (isJoined
                             ? "this node's own settings; its proxies come from the revisions"
                             : ConfigurationSummary.describe(desired)));
-            configuration.refusals().forEach(line -> out.println("'weir run' would refuse it: " + line));
-            configuration.warnings().forEach(line -> out.println("warning: " + line));
-            services.refusedByReload(config)
-                    .forEach(line -> out.println("warning: 'weir reload' would refuse it: " + line));
-            services.missingOnHost(desired).stream()
+            configuration.refusals().forEach(line -> out().println("'weir run' would refuse it: " + line));
+            configuration.warnings().forEach(line -> out().println("warning: " + line));
+            services()
+                    .refusedByReload(config)
+                    .forEach(line -> out().println("warning: 'weir reload' would refuse it: " + line));
+            services().missingOnHost(desired).stream()
                     .filter(line -> !stoppers.contains(line))
-                    .forEach(line -> out.println("warning: on this host: " + line));
-            ConfigurationSummary.warnings(desired).forEach(line -> out.println("warning: " + line));
-            configuration.notes().forEach(line -> out.println("note: " + line));
+                    .forEach(line -> out().println("warning: on this host: " + line));
+            ConfigurationSummary.warnings(desired).forEach(line -> out().println("warning: " + line));
+            configuration.notes().forEach(line -> out().println("note: " + line));
         }
         if (diff) {
-            ChangesPage.print(changes(desired), out, json);
+            ChangesPage.print(changes(desired), out(), json);
         }
         if (!stoppers.isEmpty()) {
             throw new CommandFailure(
@@ -100,9 +91,9 @@ final class CheckCommand extends PrintingCommand {
 
     private List<Change> changes(Desired desired) {
         return source.read(
-                services,
-                node -> services.difference(CliJson.map(node.get("config")), desired),
-                pinPath -> services.difference(pinPath, desired),
+                services(),
+                node -> ReloadCommand.difference(node, desired),
+                pinPath -> services().pinned(pinPath).difference(desired),
                 this::note);
     }
 }

@@ -3,8 +3,12 @@ package io.weir.cli.commands;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** Options that try a health check with other settings than the target has. Their names are the keys of the configuration. */
 final class CheckOverrideOptions {
@@ -60,35 +64,23 @@ final class CheckOverrideOptions {
     @Option(names = "--timeout-ms", paramLabel = "MS", description = "With --check: how long it may take")
     private @Nullable Integer timeoutMs;
 
-    /** The settings that are given, by the keys of the configuration. */
+    @Spec
+    private CommandSpec self;
+
+    /** The options that are given, by their configuration keys. */
     Map<String, Object> given() {
         Map<String, Object> given = new LinkedHashMap<>();
-        put(given, "type", type);
-        put(given, "path", path);
-        put(given, "host", host);
-        put(given, "port", port);
-        put(
-                given,
-                "expected-codes",
-                expectedCodes == null
-                        ? null
-                        : expectedCodes.stream()
-                                .<Object>map(code -> code.matches("[0-9]{1,9}") ? Integer.valueOf(code) : code)
-                                .toList());
-        put(given, "method", method);
-        put(given, "send", send);
-        put(given, "expect", expect);
-        put(given, "query", query);
-        put(given, "user", user);
-        put(given, "role", role);
-        put(given, "verify-tls", verifyTls);
-        put(given, "timeout-ms", timeoutMs);
-        return given;
-    }
-
-    private static void put(Map<String, Object> given, String key, @Nullable Object value) {
-        if (value != null) {
-            given.put(key, value);
+        for (OptionSpec option : self.options()) {
+            Optional.ofNullable(option.getValue())
+                    .ifPresent(value -> given.put(option.longestName().substring(2), value));
         }
+        if (expectedCodes != null) { // a single code is a number, and a range is a string
+            given.put(
+                    "expected-codes",
+                    expectedCodes.stream()
+                            .<Object>map(code -> code.matches("[0-9]{1,9}") ? Integer.valueOf(code) : code)
+                            .toList());
+        }
+        return given;
     }
 }

@@ -6,6 +6,8 @@ import io.weir.cli.ControlCharacters;
 import io.weir.cli.ExitCode;
 import io.weir.cli.LogLines;
 import io.weir.cli.LogSetup;
+import io.weir.cli.demo.DemoClient;
+import io.weir.cli.demo.DemoServer;
 import io.weir.cli.render.ManualPages;
 import io.weir.cli.render.Table;
 import java.io.PrintWriter;
@@ -72,11 +74,6 @@ public final class Cli {
         return new ManualPages(commandLine(false)).pages();
     }
 
-    /** Text in the format of manual pages. */
-    public static String manualText(String plain) {
-        return ManualPages.text(plain);
-    }
-
     /** The program's completion for bash. */
     public String bashCompletion() {
         return AutoComplete.bash("weir", commandLine(false)).replaceFirst("^#!.*\n", ""); // it is read, not run
@@ -85,35 +82,35 @@ public final class Cli {
     /** The commands by name, in the order of the help. */
     private Map<String, Supplier<Object>> commands() {
         Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
-        commands.put("run", () -> new RunCommand(services));
-        commands.put("setup", () -> new SetupCommand(services));
-        commands.put("import", () -> new ImportCommand(services));
-        commands.put("backend", () -> new BackendCommand(services));
-        commands.put("check", () -> new CheckCommand(services));
-        commands.put("doctor", () -> new DoctorCommand(services));
-        commands.put("status", () -> new StatusCommand(services));
-        commands.put("ready", () -> new ReadyCommand(services));
-        commands.put("health", () -> new HealthCommand(services));
-        commands.put("drain", () -> new DrainCommand(services));
-        commands.put("undrain", () -> new UndrainCommand(services));
-        commands.put("connections", () -> new ConnectionsCommand(services));
-        commands.put("explain", () -> new ExplainCommand(services));
-        commands.put("trace", () -> new TraceCommand(services));
-        commands.put("persistence", () -> new PersistenceCommand(services));
-        commands.put("top", () -> new TopCommand(services));
-        commands.put("cluster", () -> new ClusterCommand(services));
-        commands.put("standby", () -> new StandbyCommand(services));
-        commands.put("reload", () -> new ReloadCommand(services));
-        commands.put("apply", () -> new ApplyCommand(services));
-        commands.put("edit", () -> new EditCommand(services));
-        commands.put("target", () -> new TargetCommand(services));
-        commands.put("confirm", () -> new ConfirmCommand(services));
-        commands.put("history", () -> new HistoryCommand(services));
-        commands.put("rollback", () -> new RollbackCommand(services));
-        commands.put("detach", () -> new DetachCommand(services));
+        commands.put("run", RunCommand::new);
+        commands.put("setup", SetupCommand::new);
+        commands.put("import", ImportCommand::new);
+        commands.put("backend", BackendCommand::new);
+        commands.put("check", CheckCommand::new);
+        commands.put("doctor", DoctorCommand::new);
+        commands.put("status", StatusCommand::new);
+        commands.put("ready", ReadyCommand::new);
+        commands.put("health", HealthCommand::new);
+        commands.put("drain", DrainCommand::new);
+        commands.put("undrain", UndrainCommand::new);
+        commands.put("connections", ConnectionsCommand::new);
+        commands.put("explain", ExplainCommand::new);
+        commands.put("trace", TraceCommand::new);
+        commands.put("persistence", PersistenceCommand::new);
+        commands.put("top", TopCommand::new);
+        commands.put("cluster", ClusterCommand::new);
+        commands.put("standby", StandbyCommand::new);
+        commands.put("reload", ReloadCommand::new);
+        commands.put("apply", ApplyCommand::new);
+        commands.put("edit", EditCommand::new);
+        commands.put("target", TargetCommand::new);
+        commands.put("confirm", ConfirmCommand::new);
+        commands.put("history", HistoryCommand::new);
+        commands.put("rollback", RollbackCommand::new);
+        commands.put("detach", DetachCommand::new);
         commands.put("demo", DemoCommand::new);
-        commands.put("demo-server", DemoServerCommand::new);
-        commands.put("demo-client", DemoClientCommand::new);
+        commands.put("demo-server", DemoServer::new);
+        commands.put("demo-client", DemoClient.Arguments::new);
         return commands;
     }
 

@@ -1,12 +1,13 @@
 package io.weir.cli.commands;
 
+import static io.weir.cli.CommandFailure.refuseIf;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.admin.routes.RevisionRoutes.DifferencesView;
 import io.weir.admin.routes.RevisionRoutes.InvitationView;
 import io.weir.admin.views.ClusterViews.ClusterNodeView;
 import io.weir.admin.views.ClusterViews.ClusterView;
 import io.weir.admin.views.ClusterViews.FlowsView;
-import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
@@ -44,21 +45,16 @@ final class ClusterCommand extends NodeCommand {
     @Parameters(index = "1", arity = "0..1", paramLabel = "NODE", description = "For forget: its name or id")
     private String peer = "";
 
-    ClusterCommand(CommandServices services) {
-        super(services);
-    }
-
     @Override
     void validateOptions() {
-        if (!ACTIONS.contains(what)) {
-            throw misuse("'weir cluster' takes status, nodes, sync, diff, invite or forget, not '" + what + "'");
-        }
-        if (what.equals("forget") == peer.isEmpty()) {
-            throw misuse(
-                    peer.isEmpty()
-                            ? "name the node to forget; 'weir cluster nodes' lists them"
-                            : "'weir cluster " + what + "' takes no argument, but got '" + peer + "'");
-        }
+        refuseIf(
+                !ACTIONS.contains(what),
+                "'weir cluster' takes status, nodes, sync, diff, invite or forget, not '" + what + "'");
+        refuseIf(
+                what.equals("forget") == peer.isEmpty(),
+                peer.isEmpty()
+                        ? "name the node to forget; 'weir cluster nodes' lists them"
+                        : "'weir cluster " + what + "' takes no argument, but got '" + peer + "'");
     }
 
     @Override

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.commands;
 
-import io.weir.cli.CommandServices;
 import io.weir.cli.client.NodeClient;
 import picocli.CommandLine.Command;
 
@@ -12,10 +11,6 @@ import picocli.CommandLine.Command;
             "Keep a revision that was applied with --confirm, and end the alarm about changes that a split has left aside."
         })
 final class ConfirmCommand extends RevisingCommand {
-
-    ConfirmCommand(CommandServices services) {
-        super(services);
-    }
 
     @Override
     int call(NodeClient node) {

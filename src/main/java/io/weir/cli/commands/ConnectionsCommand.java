@@ -1,18 +1,24 @@
 package io.weir.cli.commands;
 
+import static io.weir.cli.CommandFailure.refuseIf;
+
 import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.admin.routes.ConnectionRoutes.CountView;
+import io.weir.admin.routes.ConnectionRoutes.EndedView;
 import io.weir.admin.routes.ConnectionRoutes.FailuresView;
 import io.weir.cli.CommandFailure;
-import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
+import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.client.NodeOrPins;
 import io.weir.cli.render.BackupNote;
 import io.weir.cli.render.ConnectionPrinter;
 import io.weir.cli.render.FailureRows;
 import io.weir.model.Plural;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -38,7 +44,8 @@ final class ConnectionsCommand extends PrintingCommand {
 
     private static final int DEFAULT_LIMIT = 1000;
 
-    private final CommandServices services;
+    /** The number of connections shown before a deletion: enough to notice a wrong filter. */
+    private static final int PREVIEW = 10;
 
     @Mixin
     private final ConnectionOptions wanted = new ConnectionOptions();
@@ -64,60 +71,83 @@ final class ConnectionsCommand extends PrintingCommand {
     @Mixin
     private final NodeOrPins source = new NodeOrPins();
 
-    ConnectionsCommand(CommandServices services) {
-        this.services = services;
-    }
-
     @Override
     public Integer call() {
         validateOptions();
         if (failed) {
             return listFailed();
         }
-        return delete ? end() : list(limit == null ? DEFAULT_LIMIT : limit);
+        return delete ? delete() : list(limit == null ? DEFAULT_LIMIT : limit);
     }
 
     private void validateOptions() {
-        if (limit != null && limit < 1) {
-            throw new CommandFailure(ExitCode.USAGE, "--limit is 1 or more, not " + limit);
-        }
-        if (failed && (delete || source.given().contains("--pin-path"))) {
-            throw new CommandFailure(
-                    ExitCode.USAGE, "--failed asks a node, and goes neither with --delete nor with --pin-path");
-        }
-        if (!delete && (all || yes)) {
-            throw new CommandFailure(ExitCode.USAGE, (all ? "--all" : "--yes") + " goes with --delete");
-        }
-        if (delete && limit != null) {
-            throw new CommandFailure(
-                    ExitCode.USAGE, "--limit and --delete cannot go together: all connections that agree are ended");
-        }
-        if (delete && source.given().contains("--pin-path")) {
-            throw new CommandFailure(
-                    ExitCode.USAGE, "--pin-path and --delete cannot go together: only a node ends connections");
-        }
+        refuseIf(limit != null && limit < 1, "--limit is 1 or more, not " + limit);
+        refuseIf(
+                failed && (delete || source.given().contains("--pin-path")),
+                "--failed asks a node, and goes neither with --delete nor with --pin-path");
+        refuseIf(!delete && (all || yes), (all ? "--all" : "--yes") + " goes with --delete");
+        refuseIf(
+                delete && limit != null,
+                "--limit and --delete cannot go together: all connections that agree are ended");
+        refuseIf(
+                delete && source.given().contains("--pin-path"),
+                "--pin-path and --delete cannot go together: only a node ends connections");
     }
 
-    private int end() {
-        ConnectionDeletion end = new ConnectionDeletion(services, wanted.query(), all, yes);
+    private int delete() {
+        Map<String, Optional<String>> query = wanted.query();
+        boolean isFiltered = query.values().stream().anyMatch(Optional::isPresent);
+        refuseIf(isFiltered && all, "--all ends every connection: leave it out, or the options that choose some");
+        refuseIf(!isFiltered && !all, "choose connections, such as with --target, or end every one with --all");
         return source.read(
-                services,
-                node -> end.run(node, out(), isJson()),
-                path -> {
-                    throw new CommandFailure(ExitCode.UNREACHABLE, "only a node ends connections");
-                },
-                this::note);
+                services(), node -> delete(node, query), needsNode("only a node ends connections"), this::note);
+    }
+
+    private int delete(NodeClient node, Map<String, Optional<String>> query) {
+        long count = ViewReader.read(node.get(NodeClient.path("connections/count", query)), CountView.class)
+                .count();
+        if (count > 0 && !yes && !confirmDeletion(node, query, count)) {
+            out().println("no connection was ended");
+            return ExitCode.FAILED;
+        }
+        query.put("all", Optional.of("true").filter(_ -> all));
+        EndedView result = count == 0 && !yes
+                ? new EndedView(0)
+                : ViewReader.read(node.delete(NodeClient.path("connections", query)), EndedView.class);
+        String ended = "ended " + Plural.of(result.ended(), "connection");
+        show(result, () -> out().println(result.ended() > 0 ? ended : "no connection matches the options"));
+        return ExitCode.DONE;
+    }
+
+    private boolean confirmDeletion(NodeClient node, Map<String, Optional<String>> query, long count) {
+        ConnectionPrinter preview = new ConnectionPrinter(out(), false);
+        ConnectionRows.print(node, query, PREVIEW, preview);
+        if (count > preview.printed()) {
+            out().println("and " + (count - preview.printed()) + " more");
+        }
+        out().flush();
+        String connections = Plural.of(count, "connection");
+        String withoutTerminal = "nothing was ended: " + connections
+                + " would end, and without a terminal nobody can be asked; --yes ends them without a question";
+        Optional<String> answer = services().ask("End " + connections + "? [y/N] ");
+        return answer.orElseThrow(() -> CommandFailure.usage(withoutTerminal))
+                .strip()
+                .matches("(?i)y|yes");
+    }
+
+    private static <T> Function<Path, T> needsNode(String problem) {
+        return _ -> {
+            throw new CommandFailure(ExitCode.UNREACHABLE, problem);
+        };
     }
 
     private int listFailed() {
         Map<String, Optional<String>> query = wanted.query();
         query.put("limit", Optional.ofNullable(limit).map(most -> String.valueOf(Math.min(most, DEFAULT_LIMIT))));
         JsonNode answer = source.read(
-                services,
+                services(),
                 node -> noted(node).get(NodeClient.path("connections/failed", query)),
-                _ -> {
-                    throw new CommandFailure(ExitCode.UNREACHABLE, "only a node knows failed connections");
-                },
+                needsNode("only a node knows failed connections"),
                 this::note);
         show(answer, FailuresView.class, failures -> FailureRows.print(failures, out()));
         return ExitCode.DONE;
@@ -132,12 +162,12 @@ final class ConnectionsCommand extends PrintingCommand {
         var query = wanted.query();
         ConnectionPrinter printer = new ConnectionPrinter(out(), isJson());
         long printed = source.read(
-                services,
+                services(),
                 node -> print(printer, () -> ConnectionRows.print(noted(node), query, limit, printer)),
                 path -> print(
                         printer,
                         () -> ConnectionRows.print(
-                                visitor -> services.connections(path, visitor), wanted.ofPinned(), limit, printer)),
+                                services().pinned(path)::connections, wanted.ofPinned(), limit, printer)),
                 this::note);
         if (!isJson() && printed == limit) {
             out().println("the first " + limit + "; --limit shows more");

@@ -6,16 +6,11 @@ import io.weir.cli.demo.Demo;
 import io.weir.cli.demo.DemoFailure;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 /** {@code weir demo}: runs the demo. */
 @Command(name = "demo", description = "Show it: real connections through network namespaces, in under a minute")
-final class DemoCommand implements Callable<Integer> {
-
-    @Mixin
-    private final CommonOptions common = new CommonOptions();
+final class DemoCommand extends Subcommand {
 
     @Override
     public Integer call() {

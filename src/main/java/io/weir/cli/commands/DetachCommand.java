@@ -1,17 +1,12 @@
 package io.weir.cli.commands;
 
-import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.client.PinOptions;
-import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** {@code weir detach}: removes the data path. */
 @Command(
@@ -22,9 +17,7 @@ import picocli.CommandLine.Spec;
             "Where other nodes share the VIPs, run 'weir standby' before: connections then go on there."
                     + " On a host that still has or announces them nothing is taken off, with exit code 1."
         })
-final class DetachCommand implements Callable<Integer> {
-
-    private final CommandServices services;
+final class DetachCommand extends Subcommand {
 
     @Mixin
     private final PinOptions pins = new PinOptions();
@@ -32,25 +25,14 @@ final class DetachCommand implements Callable<Integer> {
     @Option(names = "--force", description = "Also on a host that has VIPs by VRRP or BGP")
     private boolean force;
 
-    @Mixin
-    private final CommonOptions common = new CommonOptions();
-
-    @Spec
-    private CommandSpec spec;
-
-    DetachCommand(CommandServices services) {
-        this.services = services;
-    }
-
     @Override
     public Integer call() {
-        Path path = pins.path(services, note -> spec.commandLine().getErr().println("weir: " + note));
-        List<String> removed = services.detach(path, force);
-        PrintWriter out = spec.commandLine().getOut();
+        Path path = pins.path(services(), this::note);
+        List<String> removed = services().pinned(path).detach(force);
         if (removed.isEmpty()) {
-            out.println("nothing is attached under " + path);
+            out().println("nothing is attached under " + path);
         }
-        removed.forEach(out::println);
+        removed.forEach(out()::println);
         return ExitCode.DONE;
     }
 }

@@ -1,8 +1,5 @@
 package io.weir.cli.commands;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.client.FileArgument;
 import io.weir.node.host.Finding;
@@ -10,8 +7,6 @@ import io.weir.node.host.Finding.Level;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -29,8 +24,6 @@ import picocli.CommandLine.Option;
         })
 final class DoctorCommand extends PrintingCommand {
 
-    private final CommandServices services;
-
     @Option(
             names = {"-c", "--config"},
             paramLabel = "FILE",
@@ -41,19 +34,18 @@ final class DoctorCommand extends PrintingCommand {
     @Mixin
     private final FileArgument file = new FileArgument();
 
-    DoctorCommand(CommandServices services) {
-        this.services = services;
-    }
+    /** A finding as JSON. */
+    record FindingView(Level level, String text) {}
 
     @Override
     public Integer call() {
-        Path path = RunOptions.config(file.or(config), services);
-        List<Finding> findings = services.examine(path);
-        ArrayNode json = JsonNodeFactory.instance.arrayNode();
-        findings.forEach(finding -> json.addObject()
-                .put("level", finding.level().name().toLowerCase(Locale.ROOT))
-                .put("text", finding.text()));
-        show(json, () -> print(findings));
+        Path path = RunOptions.config(file.or(config), services());
+        List<Finding> findings = services().examine(path);
+        show(
+                findings.stream()
+                        .map(finding -> new FindingView(finding.level(), finding.text()))
+                        .toList(),
+                () -> print(findings));
         return findings.stream().anyMatch(finding -> finding.level() == Level.PROBLEM)
                 ? ExitCode.FAILED
                 : ExitCode.DONE;
@@ -67,15 +59,7 @@ final class DoctorCommand extends PrintingCommand {
                 .filter(finding -> finding.level() != Level.GOOD)
                 .sorted(Comparator.comparing(Finding::level))
                 .toList();
-        Optional.of(todo)
-                .filter(some -> !some.isEmpty())
-                .ifPresentOrElse(
-                        some -> {
-                            out().println();
-                            out().println("What to do, the most important first:");
-                            some.forEach(
-                                    finding -> out().println(finding.level().mark() + " " + finding.text()));
-                        },
-                        () -> out().println("nothing is left to do"));
+        out().println(todo.isEmpty() ? "nothing is left to do" : "\nWhat to do, the most important first:");
+        todo.forEach(finding -> out().println(finding.level().mark() + " " + finding.text()));
     }
 }

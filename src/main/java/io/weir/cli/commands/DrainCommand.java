@@ -1,9 +1,10 @@
 package io.weir.cli.commands;
 
+import static io.weir.cli.CommandFailure.refuseIf;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.admin.views.TargetViews.DrainView;
 import io.weir.cli.CommandFailure;
-import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
@@ -64,16 +65,12 @@ final class DrainCommand extends NodeCommand {
     @Option(names = "--if-needed", description = "Exit with 0 if the target is drained already")
     private boolean ifNeeded;
 
-    DrainCommand(CommandServices services) {
-        super(services);
-    }
-
     @Override
     void validateOptions() {
         requireTargets(target);
-        if (timeout != null && (timeout < 1 || timeout > MAX_TIMEOUT_SECONDS)) {
-            throw misuse("--timeout is 1 to " + MAX_TIMEOUT_SECONDS + " seconds, not " + timeout);
-        }
+        refuseIf(
+                timeout != null && (timeout < 1 || timeout > MAX_TIMEOUT_SECONDS),
+                "--timeout is 1 to " + MAX_TIMEOUT_SECONDS + " seconds, not " + timeout);
     }
 
     @Override

@@ -3,7 +3,6 @@ package io.weir.cli.commands;
 
 import io.weir.admin.routes.RevisionRoutes.RevisionTextView;
 import io.weir.cli.CommandFailure;
-import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
@@ -20,13 +19,6 @@ import picocli.CommandLine.Command;
             "Open the present revision in the editor that VISUAL or EDITOR names, and apply it on all nodes or on none."
         })
 final class EditCommand extends TextCommand {
-
-    private final CommandServices services;
-
-    EditCommand(CommandServices services) {
-        super(services);
-        this.services = services;
-    }
 
     @Override
     int call(NodeClient node) {
@@ -55,8 +47,7 @@ final class EditCommand extends TextCommand {
     /** The variable may have options, so a shell reads it. */
     private void edit(Path file) throws IOException {
         String editor = Stream.of("VISUAL", "EDITOR")
-                .flatMap(name -> services.environment(name).stream())
-                .filter(name -> !name.isBlank())
+                .flatMap(name -> services().nonBlank(name).stream())
                 .findFirst()
                 .orElse("editor");
         int code = new ProcessBuilder("sh", "-c", editor + " \"$1\"", "sh", file.toString())

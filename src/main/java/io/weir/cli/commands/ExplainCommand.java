@@ -2,7 +2,6 @@
 package io.weir.cli.commands;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.BackupNote;
@@ -42,10 +41,6 @@ final class ExplainCommand extends NodeCommand {
 
     @Option(names = "--sni", paramLabel = "NAME", description = "The server name of its TLS hello")
     private @Nullable String sni;
-
-    ExplainCommand(CommandServices services) {
-        super(services);
-    }
 
     @Override
     int call(NodeClient node) {

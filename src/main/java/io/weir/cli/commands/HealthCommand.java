@@ -1,11 +1,12 @@
 package io.weir.cli.commands;
 
+import static io.weir.cli.CommandFailure.refuseIf;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.weir.admin.routes.ProbeRoutes.CheckView;
 import io.weir.admin.views.TargetViews.TargetHealthView;
 import io.weir.cli.CommandFailure;
-import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
@@ -59,29 +60,26 @@ final class HealthCommand extends NodeCommand {
     @Mixin
     private final CheckOverrideOptions trial = new CheckOverrideOptions();
 
-    HealthCommand(CommandServices services) {
-        super(services);
-    }
-
     @Override
     void validateOptions() {
-        if (force != null && !FORCE_VALUES.contains(force)) {
-            throw misuse("--force is healthy, unhealthy or auto, not '" + force + "'");
-        }
-        if (proxy != null && target == null && isTarget(proxy)) {
-            throw misuse("the proxy comes first: 'weir health PROXY " + proxy + "'");
-        }
+        refuseIf(
+                force != null && !FORCE_VALUES.contains(force),
+                "--force is healthy, unhealthy or auto, not '" + force + "'");
+        refuseIf(
+                proxy != null && target == null && isTarget(proxy),
+                "the proxy comes first: 'weir health PROXY " + proxy + "'");
         if (target != null) {
             target(target);
         } else if (force != null || check) {
-            throw misuse((check ? "--check" : "--force") + " is for one target: name its proxy and its address");
+            throw CommandFailure.usage(
+                    (check ? "--check" : "--force") + " is for one target: name its proxy and its address");
         }
         if (!check && !trial.given().isEmpty()) {
-            throw misuse("--" + trial.given().keySet().iterator().next() + " goes with --check");
+            throw CommandFailure.usage("--" + trial.given().keySet().iterator().next() + " goes with --check");
         }
-        if (force != null && check) {
-            throw misuse("--force and --check cannot go together: a check counts for nothing while a target is forced");
-        }
+        refuseIf(
+                force != null && check,
+                "--force and --check cannot go together: a check counts for nothing while a target is forced");
     }
 
     @Override

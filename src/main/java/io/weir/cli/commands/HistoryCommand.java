@@ -3,7 +3,6 @@ package io.weir.cli.commands;
 
 import io.weir.admin.routes.RevisionRoutes.HistoryView;
 import io.weir.admin.routes.RevisionRoutes.RevisionTextView;
-import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.Table;
@@ -22,10 +21,6 @@ final class HistoryCommand extends NodeCommand {
 
     @Parameters(arity = "0..1", paramLabel = "N", description = "The number or id of a revision, or current")
     private @Nullable String revision;
-
-    HistoryCommand(CommandServices services) {
-        super(services);
-    }
 
     @Override
     int call(NodeClient node) {

@@ -2,25 +2,19 @@
 package io.weir.cli.commands;
 
 import io.weir.cli.CommandFailure;
-import io.weir.cli.CommandServices;
 import io.weir.cli.ControlCharacters;
 import io.weir.cli.ExitCode;
 import io.weir.cli.setup.Switchover;
 import io.weir.config.importer.Dialect;
 import io.weir.config.importer.Import;
-import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code weir import}: prints another balancer's configuration as Weir's. */
 @Command(
@@ -38,9 +32,7 @@ import picocli.CommandLine.Spec;
             "Exit codes: 0 it behaves the same, or the differences are harmless; 1 something would break, and the rest is printed;"
                     + " 2 the file cannot be read, or its own program would refuse it."
         })
-final class ImportCommand implements Callable<Integer> {
-
-    private final CommandServices services;
+final class ImportCommand extends Subcommand {
 
     @Parameters(paramLabel = "FILE", description = "The other balancer's main file")
     private Path file = Path.of("");
@@ -54,30 +46,17 @@ final class ImportCommand implements Callable<Integer> {
     @Option(names = "--vrrp", description = "Print keepalived's new file to stdout, in place of Weir's")
     private boolean vrrp;
 
-    @Mixin
-    private final CommonOptions common = new CommonOptions();
-
-    @Spec
-    private CommandSpec spec;
-
-    ImportCommand(CommandServices services) {
-        this.services = services;
-    }
-
     @Override
     public Integer call() {
         Import imported =
-                Switchover.read(services, file, Optional.ofNullable(from).map(ImportCommand::dialect));
-        PrintWriter out = spec.commandLine().getOut();
-        PrintWriter err = spec.commandLine().getErr();
-        out.print(
-                vrrp
-                        ? imported.keepalived()
-                                .orElseThrow(() -> new CommandFailure(
-                                        ExitCode.USAGE,
-                                        "--vrrp: " + file + " has no vrrp_instance; leave the option out"))
-                        : imported.configuration(Map.of()));
-        out.flush();
+                Switchover.read(services(), file, Optional.ofNullable(from).map(ImportCommand::dialect));
+        out().print(
+                        vrrp
+                                ? imported.keepalived()
+                                        .orElseThrow(() -> CommandFailure.usage(
+                                                "--vrrp: " + file + " has no vrrp_instance; leave the option out"))
+                                : imported.configuration(Map.of()));
+        out().flush();
         StringBuilder remarks = new StringBuilder();
         imported.remarks().forEach(line -> remarks.append(line).append('\n'));
         imported.keepalived()
@@ -85,8 +64,8 @@ final class ImportCommand implements Callable<Integer> {
                 .ifPresent(text -> remarks.append(
                                 "\nVRRP stays with keepalived. Its file becomes this one, which --vrrp prints alone:\n\n")
                         .append(ControlCharacters.replaceInLines(text)));
-        err.print(remarks);
-        err.flush();
+        err().print(remarks);
+        err().flush();
         return imported.breaks() ? ExitCode.FAILED : ExitCode.DONE;
     }
 
@@ -94,7 +73,7 @@ final class ImportCommand implements Callable<Integer> {
         return Stream.of(Dialect.values())
                 .filter(dialect -> dialect.program().equalsIgnoreCase(name))
                 .findFirst()
-                .orElseThrow(() -> new CommandFailure(
-                        ExitCode.USAGE, "--from: '" + name + "' is unknown; write keepalived, haproxy or nginx"));
+                .orElseThrow(() ->
+                        CommandFailure.usage("--from: '" + name + "' is unknown; write keepalived, haproxy or nginx"));
     }
 }

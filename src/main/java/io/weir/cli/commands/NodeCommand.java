@@ -3,7 +3,6 @@ package io.weir.cli.commands;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.weir.cli.CommandFailure;
-import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeAddress;
 import io.weir.cli.client.NodeClient;
@@ -15,19 +14,13 @@ import picocli.CommandLine.Mixin;
 /** A command that calls the admin API of a node. */
 abstract class NodeCommand extends PrintingCommand {
 
-    private final CommandServices services;
-
     @Mixin
     private final NodeOptions node = new NodeOptions();
-
-    NodeCommand(CommandServices services) {
-        this.services = services;
-    }
 
     @Override
     public final Integer call() {
         validateOptions();
-        return call(new NodeClient(NodeAddress.of(node, services, this::note)));
+        return call(new NodeClient(NodeAddress.of(node, services(), this::note)));
     }
 
     /**
@@ -72,9 +65,5 @@ abstract class NodeCommand extends PrintingCommand {
                 .put("success", true)
                 .put("message", "nothing has changed: " + why)
                 .put("changed", false);
-    }
-
-    static CommandFailure misuse(String problem) {
-        return new CommandFailure(ExitCode.USAGE, problem);
     }
 }

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.commands;
 
+import static io.weir.cli.CommandFailure.refuseIf;
+
 import io.weir.admin.routes.PersistenceRoutes.ClearedView;
 import io.weir.admin.routes.PersistenceRoutes.StoredClientsView;
-import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.Table;
@@ -39,15 +40,11 @@ final class PersistenceCommand extends NodeCommand {
     @Option(names = "--all", description = "With --clear: all clients")
     private boolean all;
 
-    PersistenceCommand(CommandServices services) {
-        super(services);
-    }
-
     @Override
     void validateOptions() {
-        if (clear && all != (proxy == null && client == null && server == null)) {
-            throw misuse("--clear needs --proxy, --client or --server, or else --all");
-        }
+        refuseIf(
+                clear && all != (proxy == null && client == null && server == null),
+                "--clear needs --proxy, --client or --server, or else --all");
     }
 
     @Override

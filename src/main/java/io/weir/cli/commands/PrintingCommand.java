@@ -5,41 +5,17 @@ import io.weir.admin.routes.RouteResponse.Done;
 import io.weir.cli.CliJson;
 import io.weir.cli.ExitCode;
 import io.weir.cli.ViewReader;
-import java.io.PrintWriter;
-import java.util.concurrent.Callable;
 import java.util.function.Consumer;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** A command that prints its result as text or as JSON. */
-abstract class PrintingCommand implements Callable<Integer> {
+abstract class PrintingCommand extends Subcommand {
 
     @Option(names = "--json", description = "As JSON")
     private boolean json;
 
-    @Mixin
-    private final CommonOptions common = new CommonOptions();
-
-    @Spec
-    private CommandSpec spec;
-
-    final boolean isVerbose() {
-        return common.verbose;
-    }
-
     final boolean isJson() {
         return json;
-    }
-
-    final PrintWriter out() {
-        return spec.commandLine().getOut();
-    }
-
-    /** Prints a note to stderr, beside the result. */
-    final void note(String line) {
-        spec.commandLine().getErr().println("weir: " + line);
     }
 
     /** Prints the value with {@code --json}, and otherwise runs the code that prints text. */

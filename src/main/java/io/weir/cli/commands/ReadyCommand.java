@@ -1,7 +1,6 @@
 package io.weir.cli.commands;
 
 import io.weir.admin.routes.StatusRoutes.ReadyView;
-import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import picocli.CommandLine.Command;
@@ -15,10 +14,6 @@ import picocli.CommandLine.Command;
             "Exit codes: 0 it does, 1 it does not yet (and why), 3 no node answers."
         })
 final class ReadyCommand extends NodeCommand {
-
-    ReadyCommand(CommandServices services) {
-        super(services);
-    }
 
     @Override
     int call(NodeClient node) {

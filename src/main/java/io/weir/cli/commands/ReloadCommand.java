@@ -3,8 +3,8 @@ package io.weir.cli.commands;
 import io.weir.admin.routes.ConfigRoutes.ReloadView;
 import io.weir.cli.CliJson;
 import io.weir.cli.CommandFailure;
-import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
+import io.weir.cli.Failures;
 import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeAddress;
 import io.weir.cli.client.NodeClient;
@@ -13,9 +13,11 @@ import io.weir.cli.render.ChangesPage;
 import io.weir.model.Change;
 import io.weir.model.Desired;
 import io.weir.model.NodeLocation;
+import io.weir.node.reload.RunningConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -32,17 +34,11 @@ import picocli.CommandLine.Mixin;
         })
 final class ReloadCommand extends PrintingCommand {
 
-    private final CommandServices services;
-
     @Mixin
     private final NodeOrPins node = new NodeOrPins();
 
     /** Whether the node has got the request, or has been looked for by its pins. */
     private boolean wasAsked;
-
-    ReloadCommand(CommandServices services) {
-        this.services = services;
-    }
 
     @Override
     public Integer call() {
@@ -57,18 +53,16 @@ final class ReloadCommand extends PrintingCommand {
     private List<Change> reload() {
         try {
             // No note: the reload is the same either way, and names the errors of the file itself.
-            return node.read(services, this::ask, this::signal, _ -> {});
+            return node.read(services(), this::ask, this::signal, _ -> {});
         } catch (CommandFailure failed) {
-            boolean isNamed = !node.given().isEmpty()
-                    || services.environment("WEIR_URL")
-                            .filter(url -> !url.isBlank())
-                            .isPresent();
+            boolean isNamed =
+                    !node.given().isEmpty() || services().nonBlank("WEIR_URL").isPresent();
             if (wasAsked || isNamed) {
                 throw failed;
             }
-            NodeLocation location = node.config(services)
+            NodeLocation location = node.config(services())
                     .filter(Files::isRegularFile)
-                    .flatMap(file -> NodeAddress.locate(file, false, services, _ -> {}))
+                    .flatMap(file -> NodeAddress.locate(file, false, services(), _ -> {}))
                     .orElseThrow(() -> failed);
             try {
                 return signal(location.pinPath());
@@ -88,7 +82,7 @@ final class ReloadCommand extends PrintingCommand {
             throw failed;
         }
         try {
-            node.config(services).ifPresent(file -> compare(file, client));
+            node.config(services()).ifPresent(file -> compare(file, client));
         } catch (CommandFailure unknown) {
             note("cannot tell whether the node runs this file: "
                     + unknown.problems().getFirst());
@@ -98,7 +92,13 @@ final class ReloadCommand extends PrintingCommand {
 
     private List<Change> signal(Path pinPath) {
         wasAsked = true;
-        return services.reload(pinPath);
+        return services().pinned(pinPath).reload();
+    }
+
+    /** The changes that a configuration would make to the one that a node runs. */
+    static List<Change> difference(NodeClient client, Desired wanted) {
+        Map<?, ?> running = CliJson.map(client.get("config"));
+        return Failures.ofConfig(() -> RunningConfig.fromAdminApi(running).changesTo(wanted));
     }
 
     private static boolean isOutOfReach(CommandFailure failed) {
@@ -110,9 +110,9 @@ final class ReloadCommand extends PrintingCommand {
         if (Files.exists(file) && !Files.isRegularFile(file)) {
             return; // a pipe has been read already, for the node's address
         }
-        Desired read = services.load(file).desired();
+        Desired read = services().load(file).desired();
         boolean isOther = !read.settings().revisions()
-                && services.difference(CliJson.map(client.get("config")), read).stream()
+                && difference(client, read).stream()
                         .anyMatch(change -> !change.path().equals("settings.stats-enabled")); // weir run --stats
         if (isOther) {
             note("this node does not run " + file + ": it has read the file again that it was started with");

@@ -3,16 +3,11 @@ package io.weir.cli.commands;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.admin.routes.RevisionRoutes.RevisionResultView;
-import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.render.ChangesPage;
 
 /** A command that makes a revision. */
 abstract class RevisingCommand extends NodeCommand {
-
-    RevisingCommand(CommandServices services) {
-        super(services);
-    }
 
     /** Prints the changes and their effects, and then the result. */
     final int report(JsonNode answer) {

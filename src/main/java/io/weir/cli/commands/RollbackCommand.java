@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.commands;
 
-import io.weir.cli.CommandServices;
 import io.weir.cli.client.NodeClient;
 import java.util.Map;
 import java.util.Optional;
@@ -24,10 +23,6 @@ final class RollbackCommand extends RevisingCommand {
 
     @Option(names = "--dry-run", description = "Have all nodes check it, say what it does, and change nothing")
     private boolean dryRun;
-
-    RollbackCommand(CommandServices services) {
-        super(services);
-    }
 
     @Override
     int call(NodeClient node) {

@@ -2,13 +2,14 @@ package io.weir.cli.commands;
 
 import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
+import io.weir.cli.LogLines;
 import io.weir.cli.client.FileArgument;
 import io.weir.cli.render.ConfigurationSummary;
 import io.weir.model.Desired;
+import io.weir.model.Plural;
 import io.weir.model.Settings;
 import io.weir.node.RunRequest;
 import io.weir.node.RunningNode;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -22,11 +23,9 @@ import picocli.CommandLine.Mixin;
 
 /** {@code weir run}: attaches the data path and runs until a signal stops it. */
 @Command(name = "run", description = "Run the load balancer (also without a verb)")
-final class RunCommand implements Callable<Integer> {
+final class RunCommand extends Subcommand {
 
     private static final int START_TIMEOUT_SECONDS = 10;
-
-    private final CommandServices services;
 
     @Mixin
     private final RunOptions options = new RunOptions();
@@ -34,17 +33,10 @@ final class RunCommand implements Callable<Integer> {
     @Mixin
     private final FileArgument file = new FileArgument();
 
-    @Mixin
-    private final CommonOptions common = new CommonOptions();
-
-    RunCommand(CommandServices services) {
-        this.services = services;
-    }
-
     @Override
     public Integer call() throws InterruptedException {
         options.config(file);
-        return run(services, options);
+        return run(services(), options);
     }
 
     static int run(CommandServices services, RunOptions options) throws InterruptedException {
@@ -68,9 +60,11 @@ final class RunCommand implements Callable<Integer> {
         }
         node.attachments().forEach(log::info);
         Desired served = node.configuration().orElse(desired);
-        int proxies = served.proxies().size();
+
         log.info(
-                "ready: {} {}: {}", proxies, proxies == 1 ? "proxy" : "proxies", ConfigurationSummary.describe(served));
+                LogLines.READY + "{}: {}",
+                Plural.of(served.proxies().size(), "proxy", "proxies"),
+                ConfigurationSummary.describe(served));
         request.warnings().forEach(log::warn);
         ConfigurationSummary.warnings(desired).forEach(log::warn);
         stopped.await();

@@ -1,5 +1,7 @@
 package io.weir.cli.commands;
 
+import static io.weir.cli.CommandFailure.refuseIf;
+
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.Configuration;
@@ -94,9 +96,7 @@ final class RunOptions {
     }
 
     private Configuration fromFile(CommandServices services, Path file) {
-        if (port != null || target != null) {
-            throw new CommandFailure(ExitCode.USAGE, "-p and -t describe a proxy on an interface: name it with -i");
-        }
+        refuseIf(port != null || target != null, "-p and -t describe a proxy on an interface: name it with -i");
         Configuration configuration = services.loadForStart(file);
         if (!configuration.refusals().isEmpty()) {
             throw new CommandFailure(ExitCode.USAGE, configuration.refusals());
@@ -106,12 +106,8 @@ final class RunOptions {
     }
 
     private Configuration fromFlags(CommandServices services) {
-        if (config != null) {
-            throw new CommandFailure(ExitCode.USAGE, "-c and -i cannot go together: a file names its own interfaces");
-        }
-        if (watch) {
-            throw new CommandFailure(ExitCode.USAGE, "--watch and -i cannot go together: there is no file to watch");
-        }
+        refuseIf(config != null, "-c and -i cannot go together: a file names its own interfaces");
+        refuseIf(watch, "--watch and -i cannot go together: there is no file to watch");
         Desired desired = services.fromFlags(
                 interfaces, port == null ? DEFAULT_PORT : port, target == null ? DEFAULT_TARGET : target);
         return new Configuration(desired, List.of(), List.of(), List.of(), List::of);
@@ -119,9 +115,6 @@ final class RunOptions {
 
     /** The file that the command line names, else that of the environment, else the default. */
     static Path config(Optional<Path> given, CommandServices services) {
-        return given.or(() -> services.environment("WEIR_CONFIG")
-                        .filter(name -> !name.isBlank())
-                        .map(Path::of))
-                .orElse(DEFAULT_CONFIG);
+        return given.or(() -> services.nonBlank("WEIR_CONFIG").map(Path::of)).orElse(DEFAULT_CONFIG);
     }
 }

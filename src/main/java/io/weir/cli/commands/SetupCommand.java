@@ -1,7 +1,8 @@
 package io.weir.cli.commands;
 
+import static io.weir.cli.CommandFailure.refuseIf;
+
 import io.weir.cli.CommandFailure;
-import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.setup.SetupFiles;
 import io.weir.cli.setup.SetupQuestions;
@@ -12,20 +13,16 @@ import io.weir.config.setup.Setup;
 import io.weir.config.setup.SetupRequest.Part;
 import io.weir.model.IpAddress;
 import io.weir.model.Mode;
-import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** {@code weir setup}: writes the files of a load balancer, or of one of a pair. */
 @Command(
@@ -45,9 +42,7 @@ import picocli.CommandLine.Spec;
             "  weir setup --from /etc/keepalived/keepalived.conf --peer 10.0.0.252",
             "  weir setup --undo"
         })
-final class SetupCommand implements Callable<Integer> {
-
-    private final CommandServices services;
+final class SetupCommand extends Subcommand {
 
     @Option(names = "--vip", paramLabel = "ADDRESS", description = "The address that clients use; repeatable")
     private List<String> vips = new ArrayList<>();
@@ -146,38 +141,27 @@ final class SetupCommand implements Callable<Integer> {
     @Option(names = "--yes", description = "Write without a question")
     private boolean yes;
 
-    @Mixin
-    private final CommonOptions common = new CommonOptions();
-
-    @Spec
-    private CommandSpec spec;
-
-    SetupCommand(CommandServices services) {
-        this.services = services;
-    }
-
     @Override
     public Integer call() {
-        PrintWriter out = spec.commandLine().getOut();
         if (undo) {
-            return undo(out);
+            return undo();
         }
         if (join != null || token.isGiven()) {
-            return join(out);
+            return join();
         }
         if (from != null) {
-            return switchOver(from, out);
+            return switchOver(from);
         }
-        Setup setup = setup(out);
+        Setup setup = setup();
         SetupFiles files = new SetupFiles(etc, setup);
-        files.requireValid(services);
-        return write(files, nextSteps(setup, true), out);
+        files.requireValid(services());
+        return write(files, nextSteps(setup, true));
     }
 
-    private Setup setup(PrintWriter out) {
+    private Setup setup() {
         Setup setup = new SetupQuestions(
-                        services,
-                        out,
+                        services(),
+                        out(),
                         new SetupQuestions.Unasked(
                                 name(),
                                 unicast,
@@ -185,83 +169,70 @@ final class SetupCommand implements Callable<Integer> {
                                 sources,
                                 bgp.peering(peers.stream().skip(1).toList())),
                         options())
-                .setup(draft -> new SetupFiles(etc, draft).requireValid(services));
+                .setup(draft -> new SetupFiles(etc, draft).requireValid(services()));
         return shared ? setup.shared() : setup;
     }
 
-    private int write(SetupFiles files, List<String> nextSteps, PrintWriter out) {
-        (diff || dryRun ? files.difference() : files.summary()).forEach(out::println);
-        files.warnings().forEach(out::println);
+    private int write(SetupFiles files, List<String> nextSteps) {
+        (diff || dryRun ? files.difference() : files.summary()).forEach(out()::println);
+        files.warnings().forEach(out()::println);
         if (!diff && !dryRun && !yes && files.isChanged()) {
-            out.println("--diff shows every line that changes.");
+            out().println("--diff shows every line that changes.");
         }
-        out.flush();
+        out().flush();
         if (dryRun) {
             return ExitCode.DONE;
         }
         if (!files.isChanged()) {
-            out.println("the files are as they should be");
+            out().println("the files are as they should be");
         } else if (yes
-                || Confirmation.isGiven(
-                        services,
-                        out,
+                || isConfirmed(
                         "Write this?",
                         "nothing was written: without a terminal nobody can be asked; --yes writes without a question")) {
-            files.write(services).forEach(out::println);
+            files.write(services()).forEach(out()::println);
         } else {
-            out.println("nothing was written");
+            out().println("nothing was written");
             return ExitCode.DONE;
         }
-        nextSteps.forEach(out::println);
+        nextSteps.forEach(out()::println);
         return ExitCode.DONE;
     }
 
-    private int undo(PrintWriter out) {
-        if (hasOptionsBesides("undo")) {
-            throw new CommandFailure(
-                    ExitCode.USAGE, "--undo takes only --etc, --dry-run and --yes: leave the other options out");
-        }
+    private int undo() {
+        refuseIf(
+                hasOptionsBesides("undo"), "--undo takes only --etc, --dry-run and --yes: leave the other options out");
         SetupUndo steps = new SetupUndo(etc);
-        steps.plan().forEach(out::println);
+        steps.plan().forEach(out()::println);
         if (dryRun) {
             return ExitCode.DONE;
         }
-        if (!yes
-                && !Confirmation.isGiven(
-                        services,
-                        out,
-                        "Do this?",
-                        "nothing was changed, because there is no terminal to ask: add --yes")) {
-            out.println("nothing was changed");
+        if (!yes && !isConfirmed("Do this?", "nothing was changed, because there is no terminal to ask: add --yes")) {
+            out().println("nothing was changed");
             return ExitCode.DONE;
         }
-        return steps.run(services, etc.toAbsolutePath().normalize().equals(Path.of("/etc")), out);
+        return steps.run(services(), etc.toAbsolutePath().normalize().equals(Path.of("/etc")), out());
     }
 
-    private int switchOver(Path file, PrintWriter out) {
-        if (shared && peers.isEmpty()) {
-            throw new CommandFailure(ExitCode.USAGE, "--from with --shared needs the other node: add --peer ADDRESS");
-        }
-        if (hasOptionsBesides("from|peer|shared") || peers.size() > 1) {
-            throw new CommandFailure(
-                    ExitCode.USAGE,
-                    "--from takes the services from its file, and accepts only one --peer and --shared: leave the other options out");
-        }
-        Import imported = Switchover.read(services, file, Optional.empty());
-        imported.remarks().forEach(out::println);
-        out.flush();
+    private int switchOver(Path file) {
+        refuseIf(shared && peers.isEmpty(), "--from with --shared needs the other node: add --peer ADDRESS");
+        refuseIf(
+                hasOptionsBesides("from|peer|shared") || peers.size() > 1,
+                "--from takes the services from its file, and accepts only one --peer and --shared: leave the other options out");
+        Import imported = Switchover.read(services(), file, Optional.empty());
+        imported.remarks().forEach(out()::println);
+        out().flush();
         if (imported.breaks()) {
             throw new CommandFailure(
                     ExitCode.FAILED,
                     "nothing was written, because something would break: take those lines out of a copy of " + file
                             + ", or correct by hand what 'weir import' prints");
         }
-        Switchover switchover = new Switchover(services, imported, etc);
+        Switchover switchover = new Switchover(services(), imported, etc);
         Optional<IpAddress> peer =
                 SetupQuestions.addresses("--peer", peers).stream().findFirst();
         SetupFiles files = switchover.files(peer, shared);
-        files.requireValid(services);
-        return write(files, switchover.steps(peer, shared), out);
+        files.requireValid(services());
+        return write(files, switchover.steps(peer, shared));
     }
 
     private boolean hasOptionsBesides(String names) {
@@ -269,27 +240,26 @@ final class SetupCommand implements Callable<Integer> {
                 .anyMatch(option -> !option.longestName().matches("--(" + names + "|etc|yes|diff|dry-run|verbose)"));
     }
 
-    private int join(PrintWriter out) {
+    private int join() {
         if (join == null
                 || !token.isGiven()
                 || hasOptionsBesides("join|token|token-file|" + (from == null ? "interface" : "from"))) {
-            throw new CommandFailure(
-                    ExitCode.USAGE,
+            throw CommandFailure.usage(
                     "--join needs --token or --token-file, and otherwise accepts only --interface or --from: 'weir cluster invite' on a node of the cluster prints the command");
         }
         // The token works only once, so this host's files are read first.
         Optional<Switchover> switchover = Optional.ofNullable(from)
-                .map(file -> new Switchover(services, Switchover.read(services, file, Optional.empty()), etc));
-        String[] welcome = services.join(join, token.read()).split("\0", 2);
+                .map(file -> new Switchover(services(), Switchover.read(services(), file, Optional.empty()), etc));
+        String[] welcome = services().join(join, token.read()).split("\0", 2);
         if (switchover.isPresent()) {
             SetupFiles files = switchover.get().filesForJoining(welcome[1], welcome[0]);
-            files.requireValid(services);
-            return write(files, switchover.get().stepsAfterJoining(), out);
+            files.requireValid(services());
+            return write(files, switchover.get().stepsAfterJoining());
         }
-        Optional<Setup> setup = Setup.optionsIn(welcome[1]).flatMap(options -> setupBy(options, out));
+        Optional<Setup> setup = Setup.optionsIn(welcome[1]).flatMap(options -> setupBy(options));
         SetupFiles files = new SetupFiles(
                 etc, setup.map(own -> own.configuration(welcome[1])).orElse(welcome[1]), setup, welcome[0]);
-        files.requireValid(services);
+        files.requireValid(services());
         return write(
                 files,
                 setup.map(own -> nextSteps(own, false))
@@ -298,19 +268,20 @@ final class SetupCommand implements Callable<Integer> {
                                 "Then, on this host:",
                                 "  systemctl restart weir",
                                 "and set keepalived or BIRD up as on the other nodes. In a copy of their keepalived.conf, change"
-                                        + " priority, state and the unicast addresses.")),
-                out);
+                                        + " priority, state and the unicast addresses.")));
     }
 
     /** Empty for a third node beside a pair, because the priorities and unicast peers of keepalived are written for two. */
-    private Optional<Setup> setupBy(List<String> options, PrintWriter out) {
-        SetupCommand first = new SetupCommand(services);
+    private Optional<Setup> setupBy(List<String> options) {
+        SetupCommand first = new SetupCommand();
         new picocli.CommandLine(first).setExpandAtFiles(false).parseArgs(options.toArray(String[]::new));
+        first.parent = parent;
         first.clients = clients;
-        services.network()
+        services()
+                .network()
                 .addresses()
                 .forEach(own -> first.peers.remove(own.address().toString()));
-        return first.peers.size() == 1 || options.contains("--bgp") ? Optional.of(first.setup(out)) : Optional.empty();
+        return first.peers.size() == 1 || options.contains("--bgp") ? Optional.of(first.setup()) : Optional.empty();
     }
 
     private Map<Part, List<String>> options() {
@@ -336,16 +307,13 @@ final class SetupCommand implements Callable<Integer> {
             case "nat" -> Mode.NAT;
             case "full-nat" -> Mode.FULL_NAT;
             case "dsr" -> Mode.DSR;
-            default ->
-                throw new CommandFailure(
-                        ExitCode.USAGE, "--mode: '" + mode + "' is no mode; write nat, full-nat or dsr");
+            default -> throw CommandFailure.usage("--mode: '" + mode + "' is no mode; write nat, full-nat or dsr");
         };
     }
 
     private String name() {
         if (!name.matches("[A-Za-z0-9._-]{1,60}")) {
-            throw new CommandFailure(
-                    ExitCode.USAGE, "--name: '" + name + "' is no name; write 1 to 60 of A-Z a-z 0-9 . _ -");
+            throw CommandFailure.usage("--name: '" + name + "' is no name; write 1 to 60 of A-Z a-z 0-9 . _ -");
         }
         return name;
     }

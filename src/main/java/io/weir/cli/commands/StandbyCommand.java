@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.commands;
 
-import io.weir.cli.CommandServices;
+import static io.weir.cli.CommandFailure.refuseIf;
+
 import io.weir.cli.client.NodeClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -27,15 +28,9 @@ final class StandbyCommand extends NodeCommand {
     @Option(names = "--force", description = "Also if no other node can carry the connections on")
     private boolean force;
 
-    StandbyCommand(CommandServices services) {
-        super(services);
-    }
-
     @Override
     void validateOptions() {
-        if (off && force) {
-            throw misuse("--force is for going into standby: leave it out with --off");
-        }
+        refuseIf(off && force, "--force is for going into standby: leave it out with --off");
     }
 
     @Override

@@ -1,7 +1,6 @@
 package io.weir.cli.commands;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.StatusView;
 import io.weir.cli.client.NodeClient;
@@ -24,14 +23,8 @@ import picocli.CommandLine.Mixin;
         })
 final class StatusCommand extends PrintingCommand {
 
-    private final CommandServices services;
-
     @Mixin
     private final NodeOrPins source = new NodeOrPins();
-
-    StatusCommand(CommandServices services) {
-        this.services = services;
-    }
 
     /** The status of a pinned data path as JSON. */
     record PinnedView(
@@ -42,18 +35,18 @@ final class StatusCommand extends PrintingCommand {
 
     @Override
     public Integer call() {
-        source.read(services, this::fromNode, this::fromPins, this::note).run();
+        source.read(services(), this::fromNode, this::fromPins, this::note).run();
         return ExitCode.DONE;
     }
 
     private Runnable fromNode(NodeClient node) {
         NodeStatus status = NodeStatus.of(node);
-        return () -> show(status.json(), () -> status.print(out(), isVerbose()));
+        return () -> show(status.json(), () -> status.print(out(), common.verbose));
     }
 
     private Runnable fromPins(Path pinPath) {
-        StatusView status = services.status(pinPath);
+        StatusView status = services().pinned(pinPath).status();
         PinnedView json = new PinnedView("data-path", pinPath.toString(), status.elsewhere(), status);
-        return () -> show(json, () -> PinnedStatusPage.print(status, out(), isVerbose()));
+        return () -> show(json, () -> PinnedStatusPage.print(status, out(), common.verbose));
     }
 }

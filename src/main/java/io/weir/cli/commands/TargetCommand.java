@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.commands;
 
+import static io.weir.cli.CommandFailure.refuseIf;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.admin.views.Views;
 import io.weir.cli.CommandFailure;
-import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
@@ -46,15 +47,11 @@ final class TargetCommand extends RevisingCommand {
             description = "Exit with 0 if the target is added or removed already; add still sets a given weight")
     private boolean ifNeeded;
 
-    TargetCommand(CommandServices services) {
-        super(services);
-    }
-
     @Override
     void validateOptions() {
-        if (!what.matches(weight == null ? "add|remove" : "add|weight")) {
-            throw misuse("write 'add PROXY TARGET [WEIGHT]', 'remove PROXY TARGET' or 'weight PROXY TARGET WEIGHT'");
-        }
+        refuseIf(
+                !what.matches(weight == null ? "add|remove" : "add|weight"),
+                "write 'add PROXY TARGET [WEIGHT]', 'remove PROXY TARGET' or 'weight PROXY TARGET WEIGHT'");
         if (ifNeeded && what.equals("remove")) {
             requireTargets(target.replaceFirst(":any$", "")); // a malformed target would count as removed
         }

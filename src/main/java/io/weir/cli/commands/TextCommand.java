@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.commands;
 
+import static io.weir.cli.CommandFailure.refuseIf;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.admin.routes.RevisionRoutes.RevisionResultView;
 import io.weir.admin.routes.RevisionRoutes.RevisionTextView;
-import io.weir.cli.CommandServices;
+import io.weir.cli.Failures;
 import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
+import io.weir.config.ConfigFile;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
@@ -28,8 +31,6 @@ abstract class TextCommand extends RevisingCommand {
     private static final Pattern CONTROL_AS_BLANK =
             Pattern.compile("\"(?:[^\"\\\\]++|\\\\.)*+\"|;[^\\r\\n]*+|([\\x00-\\x1f&&[^\\t\\r\\n]])");
 
-    private final CommandServices services;
-
     @Option(names = "--yes", description = "Apply without a question")
     private boolean yes;
 
@@ -41,11 +42,6 @@ abstract class TextCommand extends RevisingCommand {
             paramLabel = "SECONDS",
             description = "Go back after this time, unless 'weir confirm' follows")
     private @Nullable Integer confirm;
-
-    TextCommand(CommandServices services) {
-        super(services);
-        this.services = services;
-    }
 
     /**
      * The revision's text with its lists of clients, which a backup needs and an editor does not. Control characters between tokens become
@@ -69,10 +65,10 @@ abstract class TextCommand extends RevisingCommand {
 
     /** @return whether nothing is left to apply */
     final boolean apply(NodeClient node, Path file, String name) {
-        String text = services.text(file);
-        if (text.isBlank()) {
-            throw misuse("nothing has changed, because " + file + " is empty; a configuration is a map {:proxies […]}");
-        }
+        String text = Failures.ofConfig(() -> ConfigFile.revisionText(file));
+        refuseIf(
+                text.isBlank(),
+                "nothing has changed, because " + file + " is empty; a configuration is a map {:proxies […]}");
         Matcher mark = MARKED.matcher(text);
         Map<String, Object> body = new HashMap<>(Map.of("name", name));
         if (mark.find() && !isRestore()) {
@@ -90,9 +86,7 @@ abstract class TextCommand extends RevisingCommand {
             return !isNew;
         }
         if (!yes
-                && !Confirmation.isGiven(
-                        services,
-                        out(),
+                && !isConfirmed(
                         "Apply this?",
                         "nothing has changed: without a terminal nobody can be asked; --yes applies without a question")) {
             out().println("nothing has changed");

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.commands;
 
+import static io.weir.cli.CommandFailure.refuseIf;
+
 import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
 import java.io.IOException;
@@ -42,7 +44,7 @@ final class TokenOptions {
             return token;
         }
         if (token != null || file == null) {
-            throw new CommandFailure(ExitCode.USAGE, "write either --token or --token-file");
+            throw CommandFailure.usage("write either --token or --token-file");
         }
         try {
             if (file.toString().equals("-")) {
@@ -72,11 +74,7 @@ final class TokenOptions {
             }
         }
         Matcher token = TOKEN.matcher(text);
-        if (!token.find()) {
-            throw new CommandFailure(
-                    ExitCode.USAGE,
-                    "--token-file has no token: 'weir cluster invite' prints one of 64 hexadecimal digits");
-        }
+        refuseIf(!token.find(), "--token-file has no token: 'weir cluster invite' prints one of 64 hexadecimal digits");
         return token.group();
     }
 }

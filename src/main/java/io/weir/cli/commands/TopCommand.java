@@ -1,8 +1,9 @@
 package io.weir.cli.commands;
 
+import static io.weir.cli.CommandFailure.refuseIf;
+
 import io.weir.cli.CliJson;
 import io.weir.cli.CommandFailure;
-import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.BackupNote;
@@ -51,22 +52,17 @@ final class TopCommand extends NodeCommand {
     private boolean reversed;
     private Optional<String> backup = Optional.empty();
 
-    TopCommand(CommandServices services) {
-        super(services);
-    }
-
     @Override
     void validateOptions() {
-        if (!(interval >= SHORTEST_SECONDS && interval <= LONGEST_SECONDS)) {
-            throw misuse("--interval is 0.1 to 3600 seconds, not " + interval);
-        }
-        if (pages != null && pages < 1) {
-            throw misuse("-n is 1 or more, not " + pages);
-        }
+        refuseIf(
+                !(interval >= SHORTEST_SECONDS && interval <= LONGEST_SECONDS),
+                "--interval is 0.1 to 3600 seconds, not " + interval);
+        refuseIf(pages != null && pages < 1, "-n is 1 or more, not " + pages);
         order = Arrays.stream(TopRow.Order.values())
                 .filter(one -> TextFormat.word(one).equals(sort))
                 .findFirst()
-                .orElseThrow(() -> misuse("--sort is new, active, bytes, packets or target, not '" + sort + "'"));
+                .orElseThrow(() ->
+                        CommandFailure.usage("--sort is new, active, bytes, packets or target, not '" + sort + "'"));
     }
 
     @Override

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.commands;
 
+import static io.weir.cli.CommandFailure.refuseIf;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.admin.routes.DiagnosisRoutes.FrameView;
 import io.weir.admin.routes.DiagnosisRoutes.PacketView;
 import io.weir.cli.CliJson;
 import io.weir.cli.CommandFailure;
-import io.weir.cli.CommandServices;
 import io.weir.cli.ControlCharacters;
 import io.weir.cli.ExitCode;
 import io.weir.cli.ViewReader;
@@ -66,15 +67,9 @@ final class TraceCommand extends NodeCommand {
     private long omitted = -1;
     private Optional<PcapFile> file = Optional.empty();
 
-    TraceCommand(CommandServices services) {
-        super(services);
-    }
-
     @Override
     void validateOptions() {
-        if (most < 1) {
-            throw misuse("-n is 1 or more, not " + most);
-        }
+        refuseIf(most < 1, "-n is 1 or more, not " + most);
     }
 
     @Override

@@ -1,7 +1,6 @@
 package io.weir.cli.commands;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.weir.cli.CommandServices;
 import io.weir.cli.client.NodeClient;
 import java.util.Map;
 import java.util.Optional;
@@ -25,10 +24,6 @@ final class UndrainCommand extends NodeCommand {
 
     @Option(names = "--if-needed", description = "Exit with 0 if the target is not drained")
     private boolean ifNeeded;
-
-    UndrainCommand(CommandServices services) {
-        super(services);
-    }
 
     @Override
     void validateOptions() {

@@ -41,7 +41,7 @@ final class WeirCommand implements Callable<Integer> {
             The manual begins with docs/getting-started.md; the package has it in /usr/share/doc/weir.
             """;
 
-    private final CommandServices services;
+    final CommandServices services;
 
     @Mixin
     private final RunOptions options = new RunOptions();

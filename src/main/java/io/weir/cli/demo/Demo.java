@@ -1,5 +1,6 @@
 package io.weir.cli.demo;
 
+import io.weir.cli.LogLines;
 import io.weir.linux.files.LockFile;
 import io.weir.linux.files.OwnFiles;
 import java.io.IOException;
@@ -14,6 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
 
 /**
  * The steps of the demo. Each line with a tick is only printed after it was checked. The first check that fails ends
@@ -67,18 +69,19 @@ public final class Demo implements AutoCloseable {
         distribute();
         DemoProcess balancer = restartWeir(weir);
         stopWeir(balancer);
-        say("");
-        say("All of it is true. " + seconds() + " s; everything is removed.");
+        out.println("");
+        out.println("All of it is true. " + seconds() + " s; everything is removed.");
     }
 
     private void introduce() {
-        say("Weir's demo: a client, a load balancer and three servers on one switch, each in a network namespace.");
-        say("");
-        say("  client          load balancer         web-1         web-2         web-3");
-        say("  192.0.2.10      192.0.2.80:80         192.0.2.21    192.0.2.22    192.0.2.23");
-        say("  2001:db8::10    [2001:db8::80]:80     weight 50     weight 30     weight 20");
-        say("  ─────┴───────────────┴─────────────────────┴─────────────┴─────────────┴─────");
-        say("");
+        out.println(
+                "Weir's demo: a client, a load balancer and three servers on one switch, each in a network namespace.");
+        out.println("");
+        out.println("  client          load balancer         web-1         web-2         web-3");
+        out.println("  192.0.2.10      192.0.2.80:80         192.0.2.21    192.0.2.22    192.0.2.23");
+        out.println("  2001:db8::10    [2001:db8::80]:80     weight 50     weight 30     weight 20");
+        out.println("  ─────┴───────────────┴─────────────────────┴─────────────┴─────────────┴─────");
+        out.println("");
     }
 
     private void setUp() {
@@ -92,32 +95,50 @@ public final class Demo implements AutoCloseable {
         servers.forEach(server -> server.await(DemoServer.READY::equals));
         tick("three servers that answer HTTP and UDP, and know nothing of a load balancer");
         try {
-            Files.writeString(config, DemoConfig.text(PINS, SERVER_PORT));
+            Files.writeString(
+                    config,
+                    "{:proxies [%s %s] :settings {:pin-path \"%s\"}}"
+                            .formatted(
+                                    proxy("web", DemoNetwork.VIP_V4, DemoNetwork::serverV4),
+                                    proxy("web6", DemoNetwork.VIP_V6, DemoNetwork::serverV6),
+                                    PINS));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
+    private static String proxy(String name, String vip, IntFunction<String> server) {
+        return """
+                {:name "%2$s"
+                 :listen {:interfaces ["eth0"] :address "%3$s" :port 80 :protocols [:tcp :udp]}
+                 :mode :full-nat
+                 :default-target [{:ip "%4$s" :port %1$d :weight 50}
+                                  {:ip "%5$s" :port %1$d :weight 30}
+                                  {:ip "%6$s" :port %1$d :weight 20}]}
+                """.formatted(SERVER_PORT, name, vip, server.apply(1), server.apply(2), server.apply(3));
+    }
+
     private DemoProcess startWeir() {
         DemoProcess weir = DemoProcess.start(DemoNetwork.BALANCER, List.of("run", "-c", config.toString()));
-        weir.await(line -> line.contains(" ready: "));
+        weir.await(line -> line.contains(" " + LogLines.READY));
         return weir;
     }
 
     private void distribute() {
-        say("");
+        out.println("");
         show(CONNECTIONS + " new connections each, %", ServerShares.heads(WEIGHTS));
         show("the weights", ServerShares.ofWeights(WEIGHTS).shares());
         for (String protocol : List.of("http", "udp")) {
             for (String vip : List.of(DemoNetwork.VIP_V4, DemoNetwork.VIP_V6)) {
                 ServerShares distribution = connections(protocol, vip, CONNECTIONS);
                 show(
-                        kind(protocol) + (vip.equals(DemoNetwork.VIP_V4) ? " over IPv4" : " over IPv6"),
+                        (protocol.equals("http") ? "TCP" : "UDP")
+                                + (vip.equals(DemoNetwork.VIP_V4) ? " over IPv4" : " over IPv6"),
                         distribution.shares());
                 expect(distribution.followsWeights(), "the distribution does not follow the weights");
             }
         }
-        say("");
+        out.println("");
         tick("every connection was answered, in the proportion of the weights");
         expect(!DemoNetwork.forwards(), "the load balancer forwards packets that are not for it");
         tick("every server saw the VIP as the source (:mode :full-nat): no route was needed, and forwarding is off");
@@ -125,11 +146,11 @@ public final class Demo implements AutoCloseable {
 
     /** Kills weir during a download, and starts it again during another one. */
     private DemoProcess restartWeir(DemoProcess weir) {
-        say("");
+        out.println("");
         DemoProcess first = startDownload(DemoNetwork.VIP_V4, SHORT_DOWNLOAD);
         String percent = first.await(line -> percent(line) >= 25);
         weir.kill();
-        say("  kill -9 " + weir.pid() + ", at " + percent + " % of a download");
+        out.println("  kill -9 " + weir.pid() + ", at " + percent + " % of a download");
         checkAnswers("new connections are answered with weir dead");
         first.finish();
         tick("the download is complete and its checksum right");
@@ -139,7 +160,7 @@ public final class Demo implements AutoCloseable {
         long began = System.nanoTime();
         DemoProcess again = startWeir();
         expect(second.isAlive(), "the second download ended before weir was back: it proves nothing");
-        say(String.format(
+        out.println(String.format(
                 Locale.ROOT,
                 "  weir started again, at %s %% of another download; after %.1f s it has taken over what it found",
                 percent,
@@ -151,7 +172,7 @@ public final class Demo implements AutoCloseable {
     }
 
     private void stopWeir(DemoProcess weir) {
-        say("");
+        out.println("");
         weir.close();
         checkAnswers("stopped by SIGTERM, the data path goes on");
         detach();
@@ -199,10 +220,6 @@ public final class Demo implements AutoCloseable {
         return DemoProcess.start(DemoNetwork.CLIENT, arguments);
     }
 
-    private static String kind(String protocol) {
-        return protocol.equals("http") ? "TCP" : "UDP";
-    }
-
     private static void expect(boolean so, String otherwise) {
         if (!so) {
             throw new DemoFailure(otherwise);
@@ -210,15 +227,11 @@ public final class Demo implements AutoCloseable {
     }
 
     private void show(String what, String shares) {
-        say(String.format("  %-30s%s", what, shares));
+        out.println(String.format("  %-30s%s", what, shares));
     }
 
     private void tick(String sentence) {
-        say("✓ " + sentence);
-    }
-
-    private void say(String line) {
-        out.println(line);
+        out.println("✓ " + sentence);
     }
 
     private long seconds() {
@@ -240,7 +253,8 @@ public final class Demo implements AutoCloseable {
         }
     }
 
-    private void remove() {
+    @Override
+    public void close() {
         Thread.interrupted(); // an interrupt must not stop the commands that follow
         try {
             removeNetwork();
@@ -282,10 +296,5 @@ public final class Demo implements AutoCloseable {
         } catch (IOException e) {
             throw new DemoFailure("cannot remove " + PINS + ": " + e.getMessage(), e);
         }
-    }
-
-    @Override
-    public void close() {
-        remove();
     }
 }

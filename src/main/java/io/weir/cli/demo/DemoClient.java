@@ -1,5 +1,6 @@
 package io.weir.cli.demo;
 
+import io.weir.cli.ExitCode;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,6 +22,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 /**
  * The client of the demo. It prints its results to stdout, one line each: {@code NAME COUNT}, or the progress of a
@@ -40,22 +44,61 @@ public final class DemoClient {
 
     private final InetSocketAddress server;
 
-    public DemoClient(String address, int port) {
+    /** The command line of the client's process. */
+    @Command(name = "demo-client", hidden = true)
+    public static final class Arguments implements Callable<Integer> {
+        @Parameters(description = "http, udp, all (both), or download")
+        private String mode;
+
+        @Option(names = "--address", required = true, split = ",")
+        private List<String> addresses;
+
+        @Option(names = "--port", required = true)
+        private int port;
+
+        @Option(names = "--count")
+        private int count;
+
+        @Option(names = "--bytes")
+        private long bytes;
+
+        @Option(names = "--bytes-per-second")
+        private long bytesPerSecond;
+
+        @Override
+        public Integer call() throws IOException, InterruptedException {
+            for (String address : addresses) {
+                DemoClient client = new DemoClient(address, port);
+                if (mode.matches("http|all")) {
+                    client.http(count);
+                }
+                if (mode.matches("udp|all")) {
+                    client.udp(count);
+                }
+                if (mode.equals("download")) {
+                    client.download(bytes, bytesPerSecond);
+                }
+            }
+            return ExitCode.DONE;
+        }
+    }
+
+    DemoClient(String address, int port) {
         server = new InetSocketAddress(InetAddress.ofLiteral(address), port);
     }
 
     /** Makes this many TCP connections with one request each, and prints how many each server answered. */
-    public void http(int connections) throws IOException, InterruptedException {
+    void http(int connections) throws IOException, InterruptedException {
         printCounts(repeat(connections, this::request));
     }
 
     /** The same with UDP datagrams, each from its own socket. */
-    public void udp(int datagrams) throws IOException, InterruptedException {
+    void udp(int datagrams) throws IOException, InterruptedException {
         printCounts(repeat(datagrams, this::datagram));
     }
 
     /** Downloads this many bytes and prints the progress in percent. Fails if the content is wrong. */
-    public void download(long bytes, long bytesPerSecond) throws IOException {
+    void download(long bytes, long bytesPerSecond) throws IOException {
         MessageDigest digest = Payload.digest();
         long received = 0;
         try (Socket socket = connect()) {

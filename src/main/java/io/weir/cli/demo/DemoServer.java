@@ -14,26 +14,29 @@ import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /**
  * A server of the demo. It answers HTTP and UDP on one port, over IPv4 and IPv6, with its name and the client's
  * address. {@code GET /download/BYTES/BYTES_PER_SECOND} sends a {@link Payload} at this speed.
  */
-public final class DemoServer {
+@Command(name = "demo-server", hidden = true)
+public final class DemoServer implements Callable<Integer> {
 
     /** Printed when both sockets are open. */
     static final String READY = "ready";
 
-    private final String name;
-    private final int port;
+    @Option(names = "--name", required = true)
+    private String name;
 
-    public DemoServer(String name, int port) {
-        this.name = name;
-        this.port = port;
-    }
+    @Option(names = "--port", required = true)
+    private int port;
 
     /** Serves until the process ends. */
-    public void serve() throws IOException {
+    @Override
+    public Integer call() throws IOException {
         try (ServerSocket listener = new ServerSocket();
                 DatagramChannel datagrams = DatagramChannel.open()) {
             listener.bind(new InetSocketAddress(port), 1024);

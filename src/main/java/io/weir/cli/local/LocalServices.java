@@ -6,10 +6,10 @@ import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.Configuration;
 import io.weir.cli.ExitCode;
-import io.weir.cli.StatusView;
+import io.weir.cli.Failures;
+import io.weir.cli.PinnedNode;
 import io.weir.cli.doctor.Doctor;
 import io.weir.cli.doctor.HostRequirements;
-import io.weir.cli.doctor.PinnedStatus;
 import io.weir.cli.doctor.ServiceChecks;
 import io.weir.cli.setup.SetupHost;
 import io.weir.cluster.link.Invitations;
@@ -19,41 +19,24 @@ import io.weir.config.ConfigFile;
 import io.weir.config.Flags;
 import io.weir.config.keys.ClusterKeys;
 import io.weir.config.setup.Network;
-import io.weir.dataplane.PinnedDataplane;
 import io.weir.dataplane.TrialLoad;
-import io.weir.dataplane.attach.Detach;
-import io.weir.dataplane.host.DataPathLocations;
-import io.weir.engine.DataplaneException;
 import io.weir.engine.RefusedException;
 import io.weir.engine.plan.TrialPlan;
-import io.weir.linux.Errno;
-import io.weir.linux.KernelException;
-import io.weir.model.Change;
 import io.weir.model.Cluster;
 import io.weir.model.Desired;
-import io.weir.model.Flow;
-import io.weir.model.IpAddress;
 import io.weir.model.NodeLocation;
 import io.weir.model.Settings;
-import io.weir.model.TranslatedSource;
 import io.weir.node.Daemon;
 import io.weir.node.Node;
 import io.weir.node.RunRequest;
 import io.weir.node.RunningNode;
-import io.weir.node.bgp.Announcements;
 import io.weir.node.host.Finding;
-import io.weir.node.host.HeldVips;
 import io.weir.node.host.HostObstacles;
-import io.weir.node.host.PinLock;
-import io.weir.node.host.RuntimeFile;
 import io.weir.node.host.WarmUp;
 import io.weir.node.peers.StoredRevisions;
 import io.weir.node.reload.NodeFile;
 import io.weir.node.reload.NodeRecord;
 import io.weir.node.reload.ReloadForecast;
-import io.weir.node.reload.ReloadRecord;
-import io.weir.node.reload.ReloadSignal;
-import io.weir.node.reload.RunningConfig;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,10 +47,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiPredicate;
-import java.util.function.Function;
-import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -89,12 +68,12 @@ public final class LocalServices implements CommandServices {
 
     @Override
     public Configuration load(Path file) {
-        return checked(() -> configuration(NodeFile.read(file), List.of()));
+        return Failures.ofConfig(() -> configuration(NodeFile.read(file), List.of()));
     }
 
     @Override
     public Configuration loadForStart(Path file) {
-        NodeFile read = checked(() -> NodeFile.atStart(file));
+        NodeFile read = Failures.ofConfig(() -> NodeFile.atStart(file));
         listWarnings = read.listWarnings();
         return configuration(read.content(), read.listWarnings());
     }
@@ -111,7 +90,7 @@ public final class LocalServices implements CommandServices {
 
     @Override
     public Configuration check(Path file) {
-        Configuration read = checked(() -> NextStart.of(load(file), file));
+        Configuration read = Failures.ofConfig(() -> NextStart.of(load(file), file));
         Optional<String> shortage = TrialPlan.shortage(read.desired());
         if (shortage.isPresent()) {
             throw new CommandFailure(
@@ -135,15 +114,10 @@ public final class LocalServices implements CommandServices {
 
     /** As {@link #check}, but a shortage of room is only a refusal, so that the doctor goes on. */
     Configuration loadForDoctor(Path file) {
-        Configuration read = checked(() -> NextStart.of(load(file), file));
+        Configuration read = Failures.ofConfig(() -> NextStart.of(load(file), file));
         return TrialPlan.shortage(read.desired())
                 .map(shortage -> refusedFor(shortage, read))
                 .orElseGet(() -> warnedOfNames(read));
-    }
-
-    @Override
-    public String text(Path file) {
-        return checked(() -> ConfigFile.revisionText(file));
     }
 
     @Override
@@ -154,7 +128,7 @@ public final class LocalServices implements CommandServices {
     @Override
     public Desired served(Desired own, Path file) {
         return own.settings().revisions()
-                ? checked(() -> translated(
+                ? Failures.ofConfig(() -> Failures.ofKernel(
                         () -> StoredRevisions.of(own, Optional.of(file)).desired()))
                 : own;
     }
@@ -173,7 +147,8 @@ public final class LocalServices implements CommandServices {
                     "--join: " + none.getMessage() + "; write it as 'weir cluster invite' prints it",
                     none);
         }
-        return translated(() -> new String(Invitations.fetch(PeerAddress.of(seed), token), StandardCharsets.UTF_8));
+        return Failures.ofKernel(
+                () -> new String(Invitations.fetch(PeerAddress.of(seed), token), StandardCharsets.UTF_8));
     }
 
     /** A start reports other refusals first. They name the line of an SNI route too many. */
@@ -252,13 +227,13 @@ public final class LocalServices implements CommandServices {
     @Override
     public Desired fromFlags(List<String> interfaces, int port, String target) {
         warmUp.await();
-        return checked(() -> new Flags(interfaces, port, target).desired());
+        return Failures.ofConfig(() -> new Flags(interfaces, port, target).desired());
     }
 
     @Override
     public RunningNode start(RunRequest request) {
         Desired desired = request.desired();
-        return checked(() -> translated(() -> {
+        return Failures.ofConfig(() -> Failures.ofKernel(() -> {
             if (desired.settings().control().adminApi().enabled()) {
                 AdminServer.requireFiles(desired.settings().control().adminApi());
             }
@@ -298,96 +273,14 @@ public final class LocalServices implements CommandServices {
             });
             throw wrong.isEmpty()
                     ? refused
-                    : new CommandFailure(exitCode(refused), file.wrong(wrong).lines());
+                    : new CommandFailure(
+                            Failures.exitCode(refused), file.wrong(wrong).lines());
         }
     }
 
     @Override
-    public List<Change> reload(Path pinPath) {
-        ReloadRecord.Entry entry = translated(() -> signalled(pinPath)).orElseThrow(() -> noNodeRuns(pinPath));
-        ReloadCounts.Result result = entry.result().orElseThrow();
-        if (!result.isGood()) {
-            throw new CommandFailure(
-                    result == ReloadCounts.Result.REFUSED ? ExitCode.USAGE : ExitCode.FAILED, entry.lines());
-        }
-        return entry.changes();
-    }
-
-    private static CommandFailure noNodeRuns(Path pinPath) {
-        return new CommandFailure(
-                ExitCode.UNREACHABLE,
-                "no weir runs on " + pinPath + ": start it with 'weir run', or name the place with --pin-path");
-    }
-
-    @Override
-    public List<Change> difference(Map<?, ?> running, Desired wanted) {
-        return checked(() -> RunningConfig.fromAdminApi(running).changesTo(wanted));
-    }
-
-    @Override
-    public List<Change> difference(Path pinPath, Desired wanted) {
-        if (PinLock.holder(pinPath).isEmpty()) {
-            throw noNodeRuns(pinPath);
-        }
-        return checked(() -> RunningConfig.fromRecord(pinPath).changesTo(wanted));
-    }
-
-    private static Optional<ReloadRecord.Entry> signalled(Path pinPath) {
-        try {
-            return ReloadSignal.send(pinPath);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted before weir has said how the reload went", e);
-        }
-    }
-
-    @Override
-    public List<String> detach(Path pinPath, boolean force) {
-        return translated(() -> {
-            // Checked before the lock: the operator must hand the VIPs over first, and stop weir after that.
-            if (!force && PinLock.holder(pinPath).isPresent()) {
-                requireNoVips(pinPath);
-            }
-            try (PinLock _ = PinLock.acquire(pinPath)) {
-                if (!force) {
-                    requireNoVips(pinPath);
-                }
-                new Announcements(pinPath).withdraw();
-                List<String> done = Detach.everythingUnder(pinPath);
-                ReloadRecord.open(ReloadRecord.of(pinPath)).remove(); // left by a node that was killed
-                RuntimeFile.removeAfterDetach(pinPath);
-                return done;
-            }
-        });
-    }
-
-    private static void requireNoVips(Path pinPath) {
-        List<String> vips = HeldVips.under(pinPath);
-        if (!vips.isEmpty()) {
-            throw new IllegalStateException("this host has VIPs by VRRP (" + String.join(", ", vips)
-                    + "), and their connections would end with the data path: run 'weir standby' or stop keepalived before, so that they"
-                    + " go on at another node; --force ends them");
-        }
-        List<IpAddress> announced = new Announcements(pinPath).vips();
-        if (!announced.isEmpty()) {
-            throw new IllegalStateException(
-                    "this host announces VIPs by BGP ("
-                            + announced.stream().map(IpAddress::toString).collect(Collectors.joining(", "))
-                            + "), and their packets would be lost with the data path: run 'weir standby' before; --force withdraws them");
-        }
-    }
-
-    @Override
-    public StatusView status(Path pinPath) {
-        return read(pinPath, pinned -> PinnedStatus.of(pinPath, pinned.read(), pinned.counters(), pinned.elsewhere()));
-    }
-
-    @Override
-    public void connections(Path pinPath, BiPredicate<Flow, Optional<TranslatedSource>> visitor) {
-        read(pinPath, pinned -> {
-            pinned.walk(visitor);
-            return true;
-        });
+    public PinnedNode pinned(Path pinPath) {
+        return new LocalPins(pinPath);
     }
 
     @Override
@@ -418,50 +311,5 @@ public final class LocalServices implements CommandServices {
     @Override
     public List<Finding> examine(Path config) {
         return new Doctor(network()).examine(config, () -> loadForDoctor(config));
-    }
-
-    private static <T> T read(Path pinPath, Function<PinnedDataplane, T> view) {
-        return translated(() -> {
-            try (PinnedDataplane pinned = PinnedDataplane.open(pinPath)
-                    .orElseThrow(() -> new CommandFailure(ExitCode.UNREACHABLE, DataPathLocations.absence(pinPath)))) {
-                return view.apply(pinned);
-            }
-        });
-    }
-
-    private static <T> T checked(Supplier<T> work) {
-        try {
-            return work.get();
-        } catch (ConfigException e) {
-            throw new CommandFailure(ExitCode.USAGE, e.lines());
-        }
-    }
-
-    private static <T> T translated(Supplier<T> work) {
-        try {
-            return work.get();
-        } catch (DataplaneException e) {
-            throw new CommandFailure(exitCode(e.errno()), String.valueOf(e.getMessage()), e);
-        } catch (KernelException e) {
-            throw new CommandFailure(exitCode(e.errno()), String.valueOf(e.getMessage()), e);
-        } catch (RefusedException e) {
-            throw new CommandFailure(exitCode(e), String.valueOf(e.getMessage()), e);
-        } catch (IllegalStateException e) {
-            throw new CommandFailure(ExitCode.FAILED, String.valueOf(e.getMessage()), e);
-        }
-    }
-
-    /** systemd does not start the service again after {@link ExitCode#USAGE}, so a cause that can pass must not end with it. */
-    private static int exitCode(RefusedException refused) {
-        return switch (refused.reason()) {
-            case UNRESOLVED_NAME, UNKNOWN_INTERFACE, NOT_NOW, BUSY, CLOSED -> ExitCode.FAILED;
-            default -> ExitCode.USAGE;
-        };
-    }
-
-    private static int exitCode(int errno) {
-        return errno == Errno.EPERM || Errno.of(errno).category() == Errno.Category.UNSUPPORTED
-                ? ExitCode.UNSUPPORTED
-                : ExitCode.FAILED;
     }
 }

@@ -1,6 +1,7 @@
 package io.weir.cli.local;
 
 import io.weir.cli.commands.Cli;
+import io.weir.cli.render.ManualPages;
 import io.weir.config.KeyTable;
 import io.weir.dataplane.abi.AbiCheck;
 import java.io.IOException;
@@ -42,9 +43,9 @@ public final class PackageFiles {
         KeyTable.all().forEach((heading, rows) -> {
             page.append(".SH ").append(heading).append('\n');
             rows.forEach(row -> page.append(".TP\n\\fB")
-                    .append(Cli.manualText(row.key()))
+                    .append(ManualPages.text(row.key()))
                     .append("\\fR\n")
-                    .append(Cli.manualText(row.meaning() + " (" + row.missing() + ")"))
+                    .append(ManualPages.text(row.meaning() + " (" + row.missing() + ")"))
                     .append('\n'));
         });
         return page.append(

@@ -1,0 +1,52 @@
+package io.weir.cli;
+
+import io.weir.config.ConfigException;
+import io.weir.engine.DataplaneException;
+import io.weir.engine.RefusedException;
+import io.weir.linux.Errno;
+import io.weir.linux.KernelException;
+import java.util.function.Supplier;
+
+/** Turns the exceptions of other packages into a {@link CommandFailure} with the right exit code. */
+public final class Failures {
+
+    private Failures() {}
+
+    /** Runs code that reads a configuration. */
+    public static <T> T ofConfig(Supplier<T> work) {
+        try {
+            return work.get();
+        } catch (ConfigException e) {
+            throw new CommandFailure(ExitCode.USAGE, e.lines());
+        }
+    }
+
+    /** Runs code that uses the kernel, the data path or the engine. */
+    public static <T> T ofKernel(Supplier<T> work) {
+        try {
+            return work.get();
+        } catch (DataplaneException e) {
+            throw new CommandFailure(exitCode(e.errno()), String.valueOf(e.getMessage()), e);
+        } catch (KernelException e) {
+            throw new CommandFailure(exitCode(e.errno()), String.valueOf(e.getMessage()), e);
+        } catch (RefusedException e) {
+            throw new CommandFailure(exitCode(e), String.valueOf(e.getMessage()), e);
+        } catch (IllegalStateException e) {
+            throw new CommandFailure(ExitCode.FAILED, String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    /** systemd does not start the service again after {@link ExitCode#USAGE}, so a cause that can pass must not end with it. */
+    public static int exitCode(RefusedException refused) {
+        return switch (refused.reason()) {
+            case UNRESOLVED_NAME, UNKNOWN_INTERFACE, NOT_NOW, BUSY, CLOSED -> ExitCode.FAILED;
+            default -> ExitCode.USAGE;
+        };
+    }
+
+    private static int exitCode(int errno) {
+        return errno == Errno.EPERM || Errno.of(errno).category() == Errno.Category.UNSUPPORTED
+                ? ExitCode.UNSUPPORTED
+                : ExitCode.FAILED;
+    }
+}

@@ -1,0 +1,59 @@
+package io.weir.cli.commands;
+
+import io.weir.cli.CommandFailure;
+import io.weir.cli.CommandServices;
+import java.io.PrintWriter;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.Spec;
+
+/** What every command has: the common options, the services, and the output streams. */
+abstract class Subcommand implements Callable<Integer> {
+
+    @ParentCommand
+    WeirCommand parent;
+
+    @Spec
+    CommandSpec spec;
+
+    @Mixin
+    final CommonOptions common = new CommonOptions();
+
+    final CommandServices services() {
+        return parent.services;
+    }
+
+    final PrintWriter out() {
+        return spec.commandLine().getOut();
+    }
+
+    final PrintWriter err() {
+        return spec.commandLine().getErr();
+    }
+
+    /** Prints a note to stderr, so that it does not mix with the result. */
+    final void note(String line) {
+        err().println("weir: " + line);
+    }
+
+    /**
+     * Asks a yes-or-no question.
+     *
+     * @param withoutTerminal the error message if there is no terminal to ask
+     */
+    final boolean isConfirmed(String question, String withoutTerminal) {
+        while (true) {
+            out().flush();
+            String answer = services()
+                    .ask(question + " [y/N] ")
+                    .orElseThrow(() -> CommandFailure.usage(withoutTerminal))
+                    .strip();
+            if (answer.matches("(?i)y|yes|n|no|")) {
+                return answer.matches("(?i)y|yes");
+            }
+            out().println("answer y or n");
+        }
+    }
+}

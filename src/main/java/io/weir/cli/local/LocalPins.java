@@ -1,0 +1,126 @@
+package io.weir.cli.local;
+
+import io.weir.admin.metrics.ReloadCounts;
+import io.weir.cli.CommandFailure;
+import io.weir.cli.ExitCode;
+import io.weir.cli.Failures;
+import io.weir.cli.PinnedNode;
+import io.weir.cli.StatusView;
+import io.weir.cli.doctor.PinnedStatus;
+import io.weir.dataplane.PinnedDataplane;
+import io.weir.dataplane.attach.Detach;
+import io.weir.dataplane.host.DataPathLocations;
+import io.weir.model.Change;
+import io.weir.model.Desired;
+import io.weir.model.Flow;
+import io.weir.model.IpAddress;
+import io.weir.model.TranslatedSource;
+import io.weir.node.bgp.Announcements;
+import io.weir.node.host.HeldVips;
+import io.weir.node.host.PinLock;
+import io.weir.node.host.RuntimeFile;
+import io.weir.node.reload.ReloadRecord;
+import io.weir.node.reload.ReloadSignal;
+import io.weir.node.reload.RunningConfig;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiPredicate;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** The node and the data path under a pin path of this host. */
+record LocalPins(Path pinPath) implements PinnedNode {
+
+    @Override
+    public List<Change> reload() {
+        ReloadRecord.Entry entry = Failures.ofKernel(() -> signalled()).orElseThrow(() -> noNodeRuns());
+        ReloadCounts.Result result = entry.result().orElseThrow();
+        if (!result.isGood()) {
+            throw new CommandFailure(
+                    result == ReloadCounts.Result.REFUSED ? ExitCode.USAGE : ExitCode.FAILED, entry.lines());
+        }
+        return entry.changes();
+    }
+
+    private CommandFailure noNodeRuns() {
+        return new CommandFailure(
+                ExitCode.UNREACHABLE,
+                "no weir runs on " + pinPath + ": start it with 'weir run', or name the place with --pin-path");
+    }
+
+    @Override
+    public List<Change> difference(Desired wanted) {
+        if (PinLock.holder(pinPath).isEmpty()) {
+            throw noNodeRuns();
+        }
+        return Failures.ofConfig(() -> RunningConfig.fromRecord(pinPath).changesTo(wanted));
+    }
+
+    private Optional<ReloadRecord.Entry> signalled() {
+        try {
+            return ReloadSignal.send(pinPath);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted before weir has said how the reload went", e);
+        }
+    }
+
+    @Override
+    public List<String> detach(boolean force) {
+        return Failures.ofKernel(() -> {
+            // Checked before the lock: the operator must hand the VIPs over first, and stop weir after that.
+            if (!force && PinLock.holder(pinPath).isPresent()) {
+                requireNoVips();
+            }
+            try (PinLock _ = PinLock.acquire(pinPath)) {
+                if (!force) {
+                    requireNoVips();
+                }
+                new Announcements(pinPath).withdraw();
+                List<String> done = Detach.everythingUnder(pinPath);
+                ReloadRecord.open(ReloadRecord.of(pinPath)).remove(); // left by a node that was killed
+                RuntimeFile.removeAfterDetach(pinPath);
+                return done;
+            }
+        });
+    }
+
+    private void requireNoVips() {
+        List<String> vips = HeldVips.under(pinPath);
+        if (!vips.isEmpty()) {
+            throw new IllegalStateException("this host has VIPs by VRRP (" + String.join(", ", vips)
+                    + "), and their connections would end with the data path: run 'weir standby' or stop keepalived before, so that they"
+                    + " go on at another node; --force ends them");
+        }
+        List<IpAddress> announced = new Announcements(pinPath).vips();
+        if (!announced.isEmpty()) {
+            throw new IllegalStateException(
+                    "this host announces VIPs by BGP ("
+                            + announced.stream().map(IpAddress::toString).collect(Collectors.joining(", "))
+                            + "), and their packets would be lost with the data path: run 'weir standby' before; --force withdraws them");
+        }
+    }
+
+    @Override
+    public StatusView status() {
+        return read(pinned -> PinnedStatus.of(pinPath, pinned.read(), pinned.counters(), pinned.elsewhere()));
+    }
+
+    @Override
+    public void connections(BiPredicate<Flow, Optional<TranslatedSource>> visitor) {
+        read(pinned -> {
+            pinned.walk(visitor);
+            return true;
+        });
+    }
+
+    private <T> T read(Function<PinnedDataplane, T> view) {
+        return Failures.ofKernel(() -> {
+            try (PinnedDataplane pinned = PinnedDataplane.open(pinPath)
+                    .orElseThrow(() -> new CommandFailure(ExitCode.UNREACHABLE, DataPathLocations.absence(pinPath)))) {
+                return view.apply(pinned);
+            }
+        });
+    }
+}
