@@ -70,6 +70,10 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         return new Configuration(scenario, version, Optional.of(files), hasNamedSource);
     }
 
+    private boolean usesLocalClientsKey(Service service) {
+        return service.number() % 2 == 0 && !scenario.releasedKeysOnly();
+    }
+
     Configuration withNamedSource(boolean has) {
         return new Configuration(scenario, version, lists, has);
     }
@@ -132,7 +136,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         if (service.has(HAIRPIN) && service.has(GATEWAY)) {
             interfaces.add("eth1");
         }
-        if (service.has(CLIENTS_ON_NODES) && service.number() % 2 == 1) {
+        if (service.has(CLIENTS_ON_NODES) && !usesLocalClientsKey(service)) {
             interfaces.add("lo");
         }
         String address;
@@ -181,7 +185,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
                 ":circuit-breaker {:enabled true :reset-timeout-ms 2000 :min-requests 2 :error-threshold %d}"
                         .formatted(service.has(SMALL_BACKLOG) || service.has(SERVER_RESETS) ? 200 : 2);
             // The other services name lo among their interfaces.
-            case CLIENTS_ON_NODES -> service.number() % 2 == 0 ? ":local-clients true" : "";
+            case CLIENTS_ON_NODES -> usesLocalClientsKey(service) ? ":local-clients true" : "";
             case SOURCE_ADDRESSES ->
                 ":source-addresses "
                         + strings(Stream.of(Family.values())
@@ -235,7 +239,9 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         List<String> keys = new ArrayList<>();
         keys.add(
                 service.has(HOST_NAMES)
-                        ? ":host \"%s\" :dns-refresh-seconds 5 :optional true".formatted(hostName(address, family))
+                        ? ":host \"%s\" :dns-refresh-seconds 5%s"
+                                .formatted(
+                                        hostName(address, family), scenario.releasedKeysOnly() ? "" : " :optional true")
                         : ":ip \"%s\"".formatted(address.text(family)));
         if (service.targetsHavePort()) {
             keys.add(":port " + service.targetPort(service.ports(proxy).getFirst()));

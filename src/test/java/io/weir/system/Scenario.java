@@ -17,8 +17,10 @@ import java.util.stream.Stream;
  *
  * @param features the network, the site's options and the events
  * @param events in the order in which they happen
+ * @param releasedKeysOnly whether the configuration must be valid for the last release
  */
-record Scenario(long seed, Set<Feature> features, List<Feature> events, List<Service> services) {
+record Scenario(
+        long seed, Set<Feature> features, List<Feature> events, List<Service> services, boolean releasedKeysOnly) {
 
     private static final int SERVICES = 4;
 
@@ -38,7 +40,7 @@ record Scenario(long seed, Set<Feature> features, List<Feature> events, List<Ser
             sprinkle(own, Kind.TRAFFIC, 0.6, random);
             services.add(new Service(number, own));
         }
-        return new Scenario(seed, features, events, services).withAccidents();
+        return new Scenario(seed, features, events, services, false).withAccidents();
     }
 
     /**
@@ -59,7 +61,8 @@ record Scenario(long seed, Set<Feature> features, List<Feature> events, List<Ser
                 all,
                 services.stream()
                         .map(service -> new Service(service.number(), union(service.features(), accidents)))
-                        .toList());
+                        .toList(),
+                releasedKeysOnly);
     }
 
     private static Set<Feature> union(Set<Feature> features, List<Feature> more) {
@@ -72,6 +75,10 @@ record Scenario(long seed, Set<Feature> features, List<Feature> events, List<Ser
         List<String> parts = new ArrayList<>(parts());
         Kind.ACCIDENT.features().forEach(accident -> parts.remove(accident.toString()));
         return keep(parts);
+    }
+
+    Scenario withReleasedKeysOnly() {
+        return new Scenario(seed, features, events, services, true);
     }
 
     /** Adds so many features of a kind, and returns them. */
@@ -152,7 +159,8 @@ record Scenario(long seed, Set<Feature> features, List<Feature> events, List<Ser
                 services.stream()
                         .filter(service -> parts.contains(service.name()))
                         .map(service -> new Service(service.number(), kept(service.features(), parts)))
-                        .toList());
+                        .toList(),
+                releasedKeysOnly);
     }
 
     private static Set<Feature> kept(Set<Feature> features, List<String> parts) {

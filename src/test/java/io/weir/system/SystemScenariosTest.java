@@ -86,6 +86,16 @@ class SystemScenariosTest {
     }
 
     @Test
+    void scenarios_for_an_earlier_version_omit_the_newer_keys() {
+        String[] newerKeys = {":optional", ":local-clients"};
+        Function<Scenario, String> text = scenario -> new Configuration(scenario, Version.FIRST).shared();
+        assertThat(String.join("", scenarios(50).map(text).toList())).contains(newerKeys);
+        scenarios(50)
+                .map(scenario -> scenario.withReleasedKeysOnly().withoutAccidents())
+                .forEach(scenario -> assertThat(text.apply(scenario)).doesNotContain(newerKeys));
+    }
+
+    @Test
     void a_failure_shrinks_to_an_accident_and_the_revisions_that_it_needs() {
         Function<Scenario, Outcome> trial = scenario -> new Outcome(
                 scenario,

@@ -83,9 +83,9 @@ public final class SystemTestCommand implements Callable<Integer> {
         return failed.isEmpty() ? 0 : 1;
     }
 
-    /** Earlier versions lack commands that the accidents use. */
+    /** Earlier versions lack some keys, and commands that the accidents use. */
     private Scenario whole(long number) {
-        Scenario scenario = Scenario.of(number);
+        Scenario scenario = against.isPresent() ? Scenario.of(number).withReleasedKeysOnly() : Scenario.of(number);
         return against.isPresent() && !accidents ? scenario.withoutAccidents() : scenario;
     }
 
