@@ -83,16 +83,16 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     private final Settings settings;
     private final Counters counters;
     private final HalfOpenTargets halfOpen;
-    private final FlowCommands orders;
+    private final FlowCommands commands;
     private final FlowDeletion ending;
     private final HostTables host;
     private final LostFrames lost;
-    private final PacketDelayLoop waiting;
-    private final PacketDelayLoop tick;
+    private final PacketDelayLoop fragmentLoop;
+    private final PacketDelayLoop tickLoop;
     private final ShadowTargets shadowTargets;
     private final SourceNat sourceNat;
     private final List<String> hostChanges = new ArrayList<>();
-    private boolean bindsLate;
+    private boolean hasDelayedBinding;
     private volatile Optional<String> delayedBindingRefusal = Optional.empty();
     private final StackedDevices stacked;
     private boolean balancesIpv6;
@@ -113,19 +113,19 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         this.counters = new Counters(loaded.objects()::map);
         tables.begin(this::addVipsOfFlows);
         this.halfOpen = new HalfOpenTargets(loaded.objects().map(MapShape.FLOWS), counters);
-        this.orders = new FlowCommands(loaded.objects());
-        this.ending = new FlowDeletion(orders);
+        this.commands = new FlowCommands(loaded.objects());
+        this.ending = new FlowDeletion(commands);
         tables.settings().writeReplicates(Sizes.of(settings).shadows() > 0);
         if (Sizes.of(settings).shadows() == 0) {
-            ShadowTable.forgetAll(loaded.objects(), orders, loaded.jiffies());
+            ShadowTable.forgetAll(loaded.objects(), commands, loaded.jiffies());
         }
         this.host = new HostTables(loaded.objects()::map);
         this.lost = LostFrames.watch(loaded.objects()::map);
-        this.waiting = new PacketDelayLoop(PacketDelayLoop.Use.FRAGMENTS, record, loaded.objects());
-        waiting.open();
-        this.tick = new PacketDelayLoop(PacketDelayLoop.Use.TICK, record, loaded.objects());
+        this.fragmentLoop = new PacketDelayLoop(PacketDelayLoop.Use.FRAGMENTS, record, loaded.objects());
+        fragmentLoop.open();
+        this.tickLoop = new PacketDelayLoop(PacketDelayLoop.Use.TICK, record, loaded.objects());
         if (loaded.objects().maps().containsKey(MapShape.HELLOS)) {
-            bindLate();
+            startDelayedBinding();
         }
         this.shadowTargets = new ShadowTargets(loaded.objects()::map, tables.targets(), System::nanoTime);
         this.sourceNat = new SourceNat(loaded.objects(), tables, Sizes.of(settings), record);
@@ -221,7 +221,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
                     tables.apply(put);
                 }
                 case Write.PutSniRoute put -> {
-                    bindLate();
+                    startDelayedBinding();
                     tables.apply(put);
                 }
                 default -> tables.apply(write);
@@ -241,7 +241,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     @Override
     public Optional<String> loadDelayedBinding() {
         return KernelErrors.translate(() -> {
-            bindLate();
+            startDelayedBinding();
             return delayedBindingRefusal;
         });
     }
@@ -255,11 +255,11 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     @Override
     public void networkChanged() {
         KernelErrors.translate(() -> {
-            attachments.lookAgain(this::withhold);
-            waiting.repair();
-            tick.repair();
+            attachments.reattachChangedInterfaces(this::stopRedirects);
+            fragmentLoop.repair();
+            tickLoop.repair();
             sourceNat.networkChanged(this);
-            lookAround();
+            refreshHost();
             return true;
         });
     }
@@ -346,7 +346,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
 
     /** For any thread, until this closes. */
     public PersistenceTable persistence() {
-        return new KernelPersistence(loaded.objects().map(MapShape.PERSISTENCE), loaded.jiffies(), orders::now);
+        return new KernelPersistence(loaded.objects().map(MapShape.PERSISTENCE), loaded.jiffies(), commands::now);
     }
 
     public TargetLoads loads() {
@@ -424,7 +424,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
 
     /** For any thread. Close it before this object. */
     public KernelInspection inspection(IndexLookup names) {
-        return new KernelInspection(loaded.objects(), orders, loaded.jiffies(), names);
+        return new KernelInspection(loaded.objects(), commands, loaded.jiffies(), names);
     }
 
     /**
@@ -435,7 +435,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     public ShadowTable shadows(Supplier<Map<Integer, String>> proxyNames) {
         return KernelErrors.translate(() -> new ShadowTable(
                 loaded.objects(),
-                orders,
+                commands,
                 loaded.jiffies(),
                 new ProxyNames(proxyNames),
                 tables.sources(),
@@ -449,19 +449,20 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
      * @param proxyNames names of proxies by number; a new map after each change
      */
     public OwnFlows ownFlows(Supplier<Map<Integer, String>> proxyNames) {
-        return new OwnFlowTable(loaded.objects()::map, loaded.jiffies(), new ProxyNames(proxyNames), counters, orders);
+        return new OwnFlowTable(
+                loaded.objects()::map, loaded.jiffies(), new ProxyNames(proxyNames), counters, commands);
     }
 
     /** What SNI routes need, before a listener has the first. */
-    private void bindLate() {
-        if (bindsLate) {
+    private void startDelayedBinding() {
+        if (hasDelayedBinding) {
             return;
         }
-        loaded.objects().expect(BpfObjects.TICK);
+        loaded.objects().preload(BpfObjects.TICK);
         delayedBindingRefusal = DelayedBinding.start(loaded.objects());
         new PinDirectory(settings.pinPath()).sets().add(loaded.objects().maps());
-        tick.open();
-        bindsLate = true;
+        tickLoop.open();
+        hasDelayedBinding = true;
     }
 
     private void attach(String name, Image.Hook hook) {
@@ -469,25 +470,25 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         prepare(name);
         attachments.attach(name, hook);
         openLocalnet(name);
-        lookAround();
+        refreshHost();
     }
 
     /** Many drivers accept redirected frames only while they run a program. So redirects stop before the program is removed. */
     private void detach(String name) {
-        withhold(name);
+        stopRedirects(name);
         tell(sysctls.closeLocalnet(Optional.of(name)));
         tell(stacked.closeLocalnet(name));
         attachments.detach(name);
-        lookAround();
+        refreshHost();
     }
 
-    private void withhold(String name) {
-        host.withhold(name);
+    private void stopRedirects(String name) {
+        host.stopRedirects(name);
         tables.settings().raiseGeneration();
     }
 
     /** Attached programs change what interfaces can do, and next hops depend on that. */
-    private void lookAround() {
+    private void refreshHost() {
         host.refresh(attachments.names(), attachments.withXdp());
         tables.settings().raiseGeneration();
         prepareStacked();
@@ -561,7 +562,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     public void close() {
         lost.close();
         shadowTargets.close();
-        orders.close();
+        commands.close();
         tables.close();
         loaded.close();
     }

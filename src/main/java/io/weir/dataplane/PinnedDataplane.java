@@ -37,8 +37,10 @@ public final class PinnedDataplane implements AutoCloseable {
     }
 
     /**
-     * @return empty if no data path is pinned there
-     * @throws DataplaneException if it cannot be read, or is of another version
+     * Opens the pinned maps.
+     *
+     * @return empty if no data path is pinned under this path
+     * @throws DataplaneException if the pins cannot be read or belong to another version
      */
     public static Optional<PinnedDataplane> open(Path pinPath) {
         PinDirectory pins = new PinDirectory(pinPath);
@@ -50,7 +52,7 @@ public final class PinnedDataplane implements AutoCloseable {
             if (maps.isEmpty()) {
                 if (!pins.sets().others().isEmpty()) {
                     throw new DataplaneException(
-                            "the data path under " + pinPath + " is of another version: ask that version, or let"
+                            "the data path under " + pinPath + " belongs to another version: use that version, or let"
                                     + " 'weir run' take it over",
                             0);
                 }
@@ -61,9 +63,9 @@ public final class PinnedDataplane implements AutoCloseable {
     }
 
     /**
-     * Everything that is installed. Without hooks if it is attached {@link #elsewhere}.
+     * Reads the installed configuration. It has no hooks if the data path is attached in another network namespace.
      *
-     * @throws DataplaneException if it cannot be read
+     * @throws DataplaneException if the maps cannot be read
      */
     public Image read() {
         HostRecord record = new HostRecord(pins.root());
@@ -72,7 +74,7 @@ public final class PinnedDataplane implements AutoCloseable {
                 () -> tables.read(record.elsewhere(pins).isPresent() ? Map.of() : Attachments.look(pins, tc)));
     }
 
-    /** If the data path is attached in another network namespace: its name and how to enter it. */
+    /** If the data path is attached in another network namespace, returns a message that explains how to enter it. */
     public Optional<String> elsewhere() {
         return KernelErrors.translate(() -> new HostRecord(pins.root()).elsewhere(pins));
     }
@@ -82,15 +84,15 @@ public final class PinnedDataplane implements AutoCloseable {
         return new Counters(this::map);
     }
 
-    /** At most {@code limit} of the wanted confirmed flows, in no order. */
+    /** Returns at most {@code limit} confirmed flows that match the filter, in no particular order. */
     public List<Flow> flows(Predicate<Flow> wanted, int limit) {
         return KernelErrors.translate(() -> flowTable().read(wanted, limit));
     }
 
     /**
-     * Visits the confirmed flows, in no order.
+     * Visits the confirmed flows in no particular order.
      *
-     * @param visitor returns whether to go on
+     * @param visitor returns false to stop
      */
     public void walk(BiPredicate<Flow, Optional<TranslatedSource>> visitor) {
         KernelErrors.translate(() -> {

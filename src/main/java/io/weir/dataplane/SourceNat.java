@@ -30,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the data path needs of this host to translate the source of flows. Direct server return needs the routes of it, too. Nothing of it exists before the first listener asks for it,
- * and from then on it stays until the data path is removed.
+ * Sets up source ports, routes and the port index for source NAT. Direct server return needs only the routes. The setup
+ * happens when the first listener needs it, and stays until the data path is removed.
  */
 final class SourceNat {
 
@@ -40,7 +40,7 @@ final class SourceNat {
     private static final int FIRST_PORT = 1024;
     private static final int PORTS = 65_536 - FIRST_PORT;
 
-    /** If the host's own connections leave fewer ports than this, {@link #RESERVED} is taken from them. */
+    /** If the host's local port range leaves fewer ports than this, {@link #RESERVED} is reserved for flows. */
     private static final int FEWEST_PORTS = 16_384;
 
     private static final PortRange RESERVED = new PortRange(32_768, PortRange.MAX_PORT);
@@ -51,10 +51,10 @@ final class SourceNat {
     private final HostRecord record;
     private final Sysctls sysctls;
 
-    /** The targets of the data path by their indices, while this is started. */
+    /** The targets by index. Empty until {@link #startRouting} is called. */
     private final Map<Integer, Endpoint> targets = new HashMap<>();
 
-    /** This host's address on the route to each target, as it was last known. */
+    /** The last known local address on the route to each target, by target index. */
     private final Map<Integer, IpAddress> ownSources = new HashMap<>();
 
     private boolean isStarted;
@@ -77,7 +77,10 @@ final class SourceNat {
         }
     }
 
-    /** A peer's flows can arrive before this node has a listener with full NAT, as when it joins. They need the index to be stored. */
+    /**
+     * Creates the port index for peers' flows. They can arrive before this node has a full NAT listener, for example
+     * while it joins a cluster.
+     */
     synchronized void createPortIndex() {
         try {
             PortIndex.create(objects.maps(), sizes);
@@ -92,7 +95,7 @@ final class SourceNat {
     synchronized void startRouting() {
         if (!isStarted) {
             targets.putAll(tables.targets().read());
-            followHost();
+            refresh();
             isStarted = true;
         }
     }
@@ -110,23 +113,24 @@ final class SourceNat {
     }
 
     /**
-     * Interfaces, addresses or routes have changed. If another address has replaced a source address, its UDP flows end, because their clients
-     * would keep them alive for ever. TCP connections wait, as the host's own do, because the address may come back.
+     * Handles a change of interfaces, addresses or routes. If a source address was replaced, its UDP flows are deleted,
+     * because their clients would keep them alive forever. TCP connections are kept, like the host's own, because the
+     * address may come back.
      */
     synchronized void networkChanged(TrackedFlows flows) {
         if (!isStarted) {
             return;
         }
         Set<IpAddress> gone = new HashSet<>(ownSources.values());
-        followHost();
+        refresh();
         gone.removeAll(Set.copyOf(ownSources.values()));
         if (!gone.isEmpty()) {
             OwnAddresses.all().forEach(own -> gone.remove(IpAddress.ofBytes(own)));
-            endDatagramsFrom(gone, flows);
+            deleteUdpFlowsFrom(gone, flows);
         }
     }
 
-    private static void endDatagramsFrom(Set<IpAddress> sources, TrackedFlows flows) {
+    private static void deleteUdpFlowsFrom(Set<IpAddress> sources, TrackedFlows flows) {
         List<Flow> stranded = new ArrayList<>();
         flows.walk(tracked -> {
             if (tracked.flow().protocol() == Protocol.UDP
@@ -147,7 +151,7 @@ final class SourceNat {
         }
     }
 
-    private void followHost() {
+    private void refresh() {
         reviewPorts();
         route(targets);
         tables.settings().writeRouteInterface(DelayInterfaces.ROUTES.openForwarding(record));

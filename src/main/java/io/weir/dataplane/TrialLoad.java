@@ -16,21 +16,21 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The programs that a configuration needs and this host's kernel refuses, one line each. They are loaded with maps of their own, and
- * nothing is attached or pinned.
+ * The result of test-loading the programs that a configuration needs, with one message for each program that the kernel
+ * refuses. The test uses its own maps, and attaches and pins nothing.
  *
- * @param stoppers refusals with which no node starts
- * @param losses refusals with which a node starts, but does less
+ * @param stoppers refusals that prevent the node from starting
+ * @param losses refusals that only disable a feature
  */
 public record TrialLoad(List<String> stoppers, List<String> losses) {
 
-    /** The verifier does not look at the size of the flow table. */
+    /** The size of the flow table does not matter to the verifier. */
     private static final Sizes SMALLEST = new Sizes(1);
 
     /**
-     * Finds nothing for a user who may not load programs.
+     * Runs the test. Reports nothing if the user may not load programs.
      *
-     * @throws io.weir.engine.DataplaneException if the trial fails for another reason, such as missing memory
+     * @throws io.weir.engine.DataplaneException if loading fails for another reason, such as lack of memory
      */
     public static TrialLoad of(Desired desired, ObjectFiles files) {
         if (!PermissionAdvice.hasCapabilities()) {
@@ -71,7 +71,7 @@ public record TrialLoad(List<String> stoppers, List<String> losses) {
 
     /** Equal refusals are listed once, because a kernel that is too old gives the same one for every program. */
     private static List<String> refusals(BpfObjects objects, List<String> programs, String consequence) {
-        programs.forEach(objects::expect);
+        programs.forEach(objects::preload);
         return programs.stream()
                 .flatMap(program -> objects.refusal(program).stream())
                 .distinct()

@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Attaching to interfaces and detaching, and what that changes on the host. */
+/** Tests attaching to interfaces, detaching, and the resulting changes to the host. */
 @LabTest
 class AttachmentTest extends KernelDataplaneFixture {
 
@@ -55,7 +55,7 @@ class AttachmentTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void a_mode_that_the_driver_refuses_leaves_the_former_one_attached() throws Exception {
+    void previous_mode_stays_attached_if_the_driver_refuses_the_new_one() throws Exception {
         namespaces.in("lb", "ip link add tunnel type vxlan id 7 dstport 4789");
         inside(() -> {
             int index = NetworkInterfaces.index("tunnel").orElseThrow();
@@ -79,7 +79,7 @@ class AttachmentTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void a_mode_that_the_driver_refuses_leaves_nothing_where_nothing_was() throws Exception {
+    void refused_first_attachment_leaves_no_hooks_or_pins() throws Exception {
         namespaces.in("lb", "ip link add tunnel type vxlan id 7 dstport 4789");
         inside(() -> {
             int index = NetworkInterfaces.index("tunnel").orElseThrow();
@@ -95,7 +95,7 @@ class AttachmentTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void a_card_whose_mtu_changes_is_attached_anew() throws Exception {
+    void xdp_is_reattached_when_the_mtu_changes() throws Exception {
         inside(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
             try (KernelDataplane dataplane = open(settings)) {
@@ -119,7 +119,7 @@ class AttachmentTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void an_interface_with_another_name_stays_attached() throws Exception {
+    void renamed_interface_stays_attached() throws Exception {
         inside(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
             Image.Hook hook = new Image.Hook(index, XdpMode.NATIVE);
@@ -143,9 +143,9 @@ class AttachmentTest extends KernelDataplaneFixture {
         });
     }
 
-    /** The kernel itself refuses this. */
+    /** The kernel refuses this unless the upper interface is detached first. */
     @Test
-    void an_interface_gets_xdp_although_another_with_xdp_stands_on_it() throws Exception {
+    void xdp_can_be_attached_below_a_macvlan_that_has_xdp() throws Exception {
         inside(() -> {
             namespaces.in("lb", "ip link add link front name above type macvlan mode bridge");
             try (KernelDataplane dataplane = open(settings)) {
@@ -162,7 +162,7 @@ class AttachmentTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void a_program_that_sees_packets_first_is_named() throws Exception {
+    void status_names_a_tc_program_that_runs_before_ours() throws Exception {
         inside(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
             try (KernelDataplane dataplane = open(settings);
@@ -172,8 +172,8 @@ class AttachmentTest extends KernelDataplaneFixture {
                 assertThat(dataplane.attachments().get("front").why()).isEqualTo("asked for by :xdp-mode");
                 behind.close();
                 try (BpfLink _ = BpfLink.tcx(foreign.program(BpfObjects.EGRESS), index, TcDirection.INGRESS)) {
-                    dataplane.apply(
-                            new Write.Attach("front", new Image.Hook(index, XdpMode.TC))); // it is looked for anew
+                    dataplane.apply(new Write.Attach(
+                            "front", new Image.Hook(index, XdpMode.TC))); // attaching again refreshes the status
                     assertThat(dataplane.attachments().get("front").why())
                             .contains("(weir_egress) sees packets first at TC");
                 }
@@ -183,7 +183,7 @@ class AttachmentTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void the_next_process_puts_its_programs_under_the_same_hooks() throws Exception {
+    void restart_replaces_the_programs_of_attached_hooks() throws Exception {
         inside(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
             try (KernelDataplane first = open(settings)) {
@@ -227,7 +227,7 @@ class AttachmentTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void the_interfaces_where_fragments_wait_belong_to_the_data_path() throws Exception {
+    void fragment_delay_interfaces_are_reused_repaired_and_removed_on_detach() throws Exception {
         String links = "ip -br link | grep -o 'weir-[0-9a-f]*-[01]@' | sort";
         String made = inside(() -> {
             open(settings).close();
@@ -256,7 +256,7 @@ class AttachmentTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void a_foreign_xdp_program_is_named_and_left_alone() throws Exception {
+    void foreign_xdp_program_is_reported_and_stays_attached() throws Exception {
         inside(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
             try (BpfObjects foreign = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000));
@@ -274,7 +274,7 @@ class AttachmentTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void missing_interfaces_and_those_without_ethernet_are_refused_in_words() throws Exception {
+    void attaching_to_a_missing_or_non_ethernet_interface_fails_with_an_explanation() throws Exception {
         namespaces.in("lb", "ip tuntap add dev tun0 mode tun; ip link set tun0 up");
         inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
@@ -306,7 +306,7 @@ class AttachmentTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void loopback_addresses_can_be_reached_only_where_the_data_path_keeps_strangers_away() throws Exception {
+    void route_localnet_is_enabled_only_while_attached_with_a_loopback_target() throws Exception {
         inside(() -> {
             String localnet = "cat /proc/sys/net/ipv4/conf/front/route_localnet";
             try (KernelDataplane dataplane = open(settings)) {

@@ -24,14 +24,14 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The ring buffer when nobody reads it. */
+/** Tests an overflow of the event ring buffer. */
 @KernelTest
 class FlowEventsTest {
 
     /** More than the ring buffer's four megabytes hold. */
     private static final int FLOWS = 45_000;
 
-    /** Jiffies. */
+    /** An age in jiffies that exceeds every timeout. */
     private static final long LONG_AGO = 100_000_000L;
 
     private static final Endpoint TARGET = Endpoint.of("10.0.0.1", 8080);
@@ -47,7 +47,7 @@ class FlowEventsTest {
     }
 
     @Test
-    void every_event_is_read_or_counted_as_lost_when_the_reader_stood_still() {
+    void every_event_is_read_or_counted_as_lost_after_an_overflow() {
         Settings settings = Settings.DEFAULT.withPinPath(pins).withMaxConnections(FLOWS);
         try (KernelDataplane before = KernelDataplane.open(settings, ObjectFiles.shipped(), Set.of())) {
             before.apply(new Write.PutParameters(new Image.Parameters(Settings.Timeouts.DEFAULT, true, false, 0)));

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Programs and files that others put in place of ours are not removed when the data path is detached. */
+/** Detaching must not remove other programs' filters and pins. */
 @LabTest
 class ForeignThingsTest {
 
@@ -57,7 +57,7 @@ class ForeignThingsTest {
     }
 
     @Test
-    void a_clsact_we_made_stays_when_others_have_filters_there_by_now() throws Exception {
+    void detach_keeps_our_clsact_if_it_has_foreign_filters() throws Exception {
         attachFilters();
         addForeignFilter();
         List<String> done = inside(() -> Detach.everythingUnder(pins, TcHook.Kind.FILTER));
@@ -67,14 +67,14 @@ class ForeignThingsTest {
         assertThat(namespaces.in("lb", "tc filter show dev front egress"))
                 .contains("pref 7 ")
                 .doesNotContain("pref 22373 ");
-        // It no longer belongs to us, and a second call changes nothing.
+        // The clsact is no longer recorded as ours, so a second call changes nothing.
         assertThat(inside(() -> Detach.everythingUnder(pins, TcHook.Kind.FILTER)))
                 .isEmpty();
         assertThat(namespaces.in("lb", "tc qdisc show dev front")).contains("clsact");
     }
 
     @Test
-    void pins_of_others_stay_although_they_lie_among_ours() throws Exception {
+    void detach_keeps_foreign_pins_in_our_directory() throws Exception {
         Path links = pins.resolve("links");
         Path foreign = links.resolve("theirs");
         Path directory = links.resolve("more");

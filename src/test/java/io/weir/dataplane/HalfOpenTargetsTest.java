@@ -27,7 +27,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Whether the index of a removed target can be used for another target. */
+/** Tests the flow counts that decide whether a removed target's index can be reused. */
 @KernelTest
 class HalfOpenTargetsTest {
 
@@ -43,7 +43,7 @@ class HalfOpenTargetsTest {
     }
 
     @Test
-    void a_flow_that_is_half_open_keeps_the_index_of_its_target() {
+    void half_open_flow_is_counted_for_its_target_and_proxy() {
         try (KernelDataplane dataplane = KernelDataplane.open(settings, ObjectFiles.shipped(), Set.of())) {
             dataplane.apply(new Write.PutTarget(7, TARGET));
             AdoptedFlows.put(pins.resolve(AbiCheck.hash()), List.of(unanswered()));
@@ -58,7 +58,7 @@ class HalfOpenTargetsTest {
     private void assertSlowWalksAreFarApart() {
         Map<String, BpfMap> maps = MapSets.open(pins.resolve(AbiCheck.hash()));
         try {
-            // The clock is read at the start, at each question, and after each walk.
+            // The clock is read in the constructor, at each call, and after each scan.
             Iterator<Long> seconds = List.of(0L, 0L, 2L, 2L, 21L, 22L, 24L).iterator();
             HalfOpenTargets slow = new HalfOpenTargets(
                     maps.get(MapShape.FLOWS), new Counters(maps::get), () -> seconds.next() * 1_000_000_000L);
@@ -69,7 +69,7 @@ class HalfOpenTargetsTest {
         }
     }
 
-    /** The half-open flow of a datagram, by the proxy with number 3. */
+    /** An unanswered UDP flow of proxy 3. */
     private static EarlierFlow unanswered() {
         EarlierFlow flow = AdoptedFlows.flow("192.0.2.1", 40000, TARGET, 7, 0);
         return new EarlierFlow(

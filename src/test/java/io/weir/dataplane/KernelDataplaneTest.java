@@ -35,12 +35,12 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** What the maps and pins hold, also for the next process. */
+/** Tests the contents of maps and pins, also across restarts. */
 @LabTest
 class KernelDataplaneTest extends KernelDataplaneFixture {
 
     @Test
-    void what_is_written_is_read_back_by_the_next_process() throws Exception {
+    void written_image_is_read_back_after_a_restart() throws Exception {
         Image written = inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 write(dataplane);
@@ -85,7 +85,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void what_is_removed_is_gone() throws Exception {
+    void image_is_empty_after_all_entries_are_removed() throws Exception {
         inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 Image empty = dataplane.read();
@@ -104,7 +104,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void counts_of_proxies_and_targets_that_have_gone_are_forgotten_before_an_index_is_given_anew() throws Exception {
+    void counts_of_removed_proxies_and_targets_are_deleted_before_an_index_is_reused() throws Exception {
         inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 write(dataplane);
@@ -121,7 +121,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void counts_are_also_forgotten_when_much_has_gone_and_nothing_is_new() throws Exception {
+    void stale_counts_are_deleted_after_many_removals() throws Exception {
         inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 write(dataplane);
@@ -135,7 +135,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
         });
     }
 
-    /** One connection of a proxy to a target, counted by the first CPU. */
+    /** Counts one connection from a proxy to a target on the first CPU. */
     private void count(int proxy, int target) {
         try (BpfMap connections = BpfMap.open(pins.resolve(AbiCheck.hash()).resolve(MapShape.CONNECTIONS));
                 Arena arena = Arena.ofConfined()) {
@@ -149,7 +149,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void pin_paths_that_are_no_bpffs_or_hold_other_things_are_refused() throws Exception {
+    void pin_path_outside_bpffs_or_with_foreign_content_is_refused() throws Exception {
         assertThatThrownBy(() -> open(settings.withPinPath(Path.of("/tmp/weir-pins"))))
                 .isInstanceOf(DataplaneException.class)
                 .hasMessageContaining("does not lie in a BPF file system");
@@ -178,7 +178,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
                 dataplane.apply(new Write.RemoveTarget(5, neighbour));
                 assertThat(protectedHosts()).containsExactlyInAnyOrder(V4.address(), V6.address());
             }
-            try (KernelDataplane dataplane = open(settings)) { // another process goes on
+            try (KernelDataplane dataplane = open(settings)) { // a restart
                 Map<Integer, Endpoint> targets = dataplane.read().targets();
                 targets.forEach((index, target) -> {
                     if (target.equals(V4)) {
@@ -200,7 +200,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void other_sizes_take_the_flows_along() throws Exception {
+    void flows_survive_a_resize_of_the_table() throws Exception {
         inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 write(dataplane);
@@ -254,7 +254,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void after_a_network_change_next_hops_are_looked_up_anew() throws Exception {
+    void network_change_invalidates_cached_next_hops() throws Exception {
         inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 long before = generation();

@@ -41,14 +41,14 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** This node's flows and those of peers, as a node reads and writes them. */
+/** Tests reading this node's flows and storing shadows of peers' flows. */
 @KernelTest
 class PeerFlowsTest {
 
     private static final NodeId PEER = new NodeId("peer");
     private static final Map<Integer, String> PROXIES = Map.of(3, "web");
 
-    /** More than one batch of a walk over the table. */
+    /** More flows than fit into one batch of a table scan. */
     private static final int FLOWS = 10_000;
 
     private final Path pins =
@@ -60,18 +60,18 @@ class PeerFlowsTest {
     }
 
     @Test
-    void what_a_dead_peer_leaves_is_walked_over_as_this_nodes_own_flows() {
+    void claimed_shadows_are_listed_as_own_flows() {
         try (KernelDataplane dataplane = open(FLOWS);
                 ShadowTable shadows = dataplane.shadows(() -> PROXIES)) {
-            List<FlowRecord> told = new ArrayList<>();
+            List<FlowRecord> sent = new ArrayList<>();
             for (int flow = 0; flow < FLOWS; flow++) {
-                told.add(flow(flow));
+                sent.add(flow(flow));
             }
-            assertThat(shadows.put(PEER, told).stored()).isEqualTo(FLOWS);
+            assertThat(shadows.put(PEER, sent).stored()).isEqualTo(FLOWS);
             assertThat(shadows.claim(PEER, flow -> true)).isEqualTo(FLOWS);
             OwnFlows own = dataplane.ownFlows(() -> PROXIES);
             Await.until(
-                    "expiry's clock, by which ages are told, has passed the moment of the last flow",
+                    "the expiry clock has passed the insertion of the last flow",
                     () -> own.find(flow(FLOWS - 1)).orElseThrow().age().compareTo(Duration.ofMinutes(2)) >= 0);
             List<FlowRecord> found = new ArrayList<>();
             try (OwnFlows.Walk walk = own.walk()) {
@@ -83,13 +83,13 @@ class PeerFlowsTest {
                 assertThat(walk.next(found::add)).isFalse();
             }
             assertThat(found).hasSize(FLOWS);
-            assertThat(ageless(found)).isEqualTo(ageless(told));
+            assertThat(ageless(found)).isEqualTo(ageless(sent));
             assertThat(found).allSatisfy(flow -> {
                 assertThat(flow.age()).isGreaterThanOrEqualTo(Duration.ofMinutes(2));
                 assertThat(flow.idle()).isLessThan(Duration.ofMinutes(1));
             });
             assertThat(dataplane.flowsOn(1)).isEqualTo(FLOWS / 2);
-            assertThat(told)
+            assertThat(sent)
                     .allSatisfy(
                             flow -> assertThat(ageless(own.find(flow).stream().toList()))
                                     .isEqualTo(ageless(List.of(flow))));
@@ -98,7 +98,7 @@ class PeerFlowsTest {
     }
 
     @Test
-    void a_splice_outlives_a_restart_a_claim_and_a_resize_and_is_in_the_event_for_peers() {
+    void splice_survives_restart_claim_and_resize_and_appears_in_the_event() {
         Optional<Flow.Splice> splice = Optional.of(new Flow.Splice(0xfedcba98, 0xc8));
         try (KernelDataplane first = open(100);
                 ShadowTable shadows = first.shadows(() -> PROXIES)) {
@@ -135,7 +135,7 @@ class PeerFlowsTest {
     }
 
     @Test
-    void a_walk_that_is_broken_off_gives_its_memory_back() {
+    void unfinished_scan_can_be_closed() {
         try (KernelDataplane dataplane = open(FLOWS);
                 OwnFlows.Walk walk = dataplane.ownFlows(() -> PROXIES).walk()) {
             assertThat(walk.next(flow -> {})).isTrue();
@@ -143,7 +143,7 @@ class PeerFlowsTest {
     }
 
     @Test
-    void the_next_process_finds_its_table_again_and_what_the_one_before_was_told_by_whom() {
+    void table_id_shadows_and_their_owners_survive_a_restart_and_a_resize() {
         NodeId another = new NodeId("x".repeat(64));
         long table;
         try (KernelDataplane before = open(100);
@@ -166,7 +166,7 @@ class PeerFlowsTest {
             assertThat(shadows.claim(PEER, flow -> true)).isEqualTo(2);
             assertThat(shadows.owners()).containsExactly(new NodeId("new"), another);
         }
-        // With another size, a new table takes them over.
+        // The shadows are migrated to a table of another size.
         try (KernelDataplane larger = open(200);
                 ShadowTable shadows = larger.shadows(() -> PROXIES)) {
             assertThat(shadows.capacity()).isEqualTo(200);
@@ -179,23 +179,23 @@ class PeerFlowsTest {
     }
 
     @Test
-    void a_target_that_flows_of_peers_go_to_is_not_idle() {
+    void target_used_by_shadows_is_not_idle() {
         try (KernelDataplane dataplane = open(100);
                 ShadowTable shadows = dataplane.shadows(() -> PROXIES)) {
             assertThat(dataplane.flowsOn(1)).isZero();
             shadows.put(PEER, List.of(flow(0), flow(2)));
-            assertThat(dataplane.flowsOn(2)).isPositive(); // not known yet
+            assertThat(dataplane.flowsOn(2)).isPositive(); // no scan has finished yet
             Await.until("the other target is known to have none", () -> dataplane.flowsOn(2) == 0);
             assertThat(dataplane.flowsOn(1)).isPositive();
             dataplane.apply(new Write.PutTarget(3, Endpoint.of("10.0.0.3", 8080)));
-            assertThat(dataplane.flowsOn(3)).isPositive(); // it was not searched for
+            assertThat(dataplane.flowsOn(3)).isPositive(); // added after the scan
             shadows.forget(PEER);
             assertThat(dataplane.flowsOn(1)).isZero();
         }
     }
 
     @Test
-    void shadows_of_whom_nobody_knows_are_dropped_at_the_start() {
+    void shadows_without_a_known_owner_are_dropped_at_startup() {
         try (KernelDataplane before = open(100);
                 ShadowTable shadows = before.shadows(() -> PROXIES);
                 BpfMap owners = BpfMap.open(pin(MapShape.SHADOW_OWNERS));
@@ -214,7 +214,7 @@ class PeerFlowsTest {
     }
 
     @Test
-    void a_node_without_peers_forgets_their_flows() {
+    void node_without_a_cluster_drops_all_shadows() {
         try (KernelDataplane before = open(100);
                 ShadowTable shadows = before.shadows(() -> PROXIES)) {
             shadows.put(PEER, List.of(flow(0), flow(1)));
@@ -283,7 +283,7 @@ class PeerFlowsTest {
                 .collect(Collectors.toSet());
     }
 
-    /** A flow; every second one is IPv6. */
+    /** Creates a flow, which is IPv6 if the number is odd. */
     private static FlowRecord flow(int number) {
         boolean v4 = number % 2 == 0;
         return new FlowRecord(

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two names of the same pin path lead to one data path. */
+/** Tests pin paths that are symbolic links or mount points. */
 @LabTest
 class PinPathTest {
 
@@ -50,7 +50,7 @@ class PinPathTest {
     }
 
     @Test
-    void what_was_changed_under_a_symbolic_link_is_restored_by_the_real_name() throws Exception {
+    void data_path_attached_through_a_symlink_can_be_detached_by_its_real_path() throws Exception {
         Settings settings = Settings.DEFAULT.withPinPath(alias).withMaxConnections(1000);
         List<String> done = NetworkNamespace.run(namespaces.path("lb"), () -> {
             try (KernelDataplane dataplane = KernelDataplane.open(settings, ObjectFiles.shipped(), Set.of())) {
@@ -63,7 +63,7 @@ class PinPathTest {
     }
 
     @Test
-    void a_mount_point_is_a_pin_path_and_stays_when_the_data_path_is_taken_off(@TempDir Path mount) throws Exception {
+    void mount_point_works_as_pin_path_and_survives_detach(@TempDir Path mount) throws Exception {
         Run.command("mount", "-t", "bpf", "bpf", mount.toString());
         try {
             Settings settings = Settings.DEFAULT.withPinPath(mount).withMaxConnections(1000);
@@ -87,7 +87,7 @@ class PinPathTest {
     }
 
     @Test
-    void a_place_that_does_not_exist_yet_has_the_name_it_will_have() {
+    void path_that_does_not_exist_yet_is_canonicalized() {
         assertThat(Pins.canonical(alias.resolve("later/../below"))).isEqualTo(pins.resolve("below"));
         assertThat(Pins.canonical(Path.of("/sys/fs/bpf/x/y"))).isEqualTo(Path.of("/sys/fs/bpf/x/y"));
     }

@@ -29,7 +29,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** XDP programs that the verifier refuses, because they read a packet without a look at its length. */
+/** Uses XDP programs that the verifier refuses, because they read a packet without a bounds check. */
 @KernelTest
 class RefusedProgramTest {
 
@@ -42,7 +42,7 @@ class RefusedProgramTest {
             """);
 
     @Test
-    void a_card_gets_tc_and_its_driver_is_not_blamed() {
+    void auto_mode_falls_back_to_tc_and_reports_the_verifier_error() {
         NetworkLink card = new NetworkLink(
                 2,
                 "eth0",
@@ -63,7 +63,7 @@ class RefusedProgramTest {
     }
 
     @Test
-    void a_mode_that_was_asked_for_is_refused_in_the_name_of_the_kernel() throws Exception {
+    void explicit_xdp_mode_fails_with_the_verifier_error() throws Exception {
         Map<String, byte[]> elf = new LinkedHashMap<>(ObjectFiles.shipped().elf());
         elf.put("weir_xdp", unchecked);
         var how = new LoadedPrograms.How(

@@ -42,7 +42,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Kills a start after each of its steps, and then starts again. */
+/** Interrupts a takeover after each of its steps, and then starts again. */
 @LabTest
 class TakeoverTest {
 
@@ -74,15 +74,15 @@ class TakeoverTest {
 
     @ParameterizedTest(name = "another {0}, {1}")
     @CsvSource("ABI, NATIVE")
-    void whatever_step_a_start_is_killed_after_the_data_path_forwards_and_the_next_start_has_every_flow(
-            Change change, XdpMode mode) throws Exception {
+    void takeover_killed_after_any_step_keeps_forwarding_and_loses_no_flow(Change change, XdpMode mode)
+            throws Exception {
         killAfterEachStep(change, mode);
     }
 
     @ParameterizedTest(name = "another {0}, {1}")
     @CsvSource({"SIZE, TC", "SIZE, NATIVE", "ABI, TC"})
     @Tag("slow")
-    void a_start_may_be_killed_after_any_step_whatever_the_change_and_the_mode(Change change, XdpMode mode)
+    void takeover_can_be_killed_after_any_step_with_other_changes_and_modes(Change change, XdpMode mode)
             throws Exception {
         killAfterEachStep(change, mode);
     }
@@ -97,7 +97,7 @@ class TakeoverTest {
                 note();
                 Settings settings = prepare(change, killedAfter.size());
                 killed = killAfter(killedAfter, settings);
-                assertRestEnds();
+                assertExpiryResumes();
                 exchange();
                 conversations.add(lab.new Conversation(server, TrafficLab.VIP));
                 exchange();
@@ -137,8 +137,8 @@ class TakeoverTest {
     }
 
     /**
-     * Sends data after two steps: when the flows have been copied but no program uses the new maps, and when all programs use
-     * them but this is not recorded yet.
+     * Opens a connection after two steps: COPIED, when no program uses the new maps yet, and EXPIRY, when all programs
+     * use them but the takeover is not complete.
      */
     private void converseAfter(Step step, ServerSocket server) {
         if (step == Step.COPIED || step == Step.EXPIRY) {
@@ -153,8 +153,7 @@ class TakeoverTest {
 
     @ParameterizedTest(name = "another {0}")
     @EnumSource(Change.class)
-    void flows_that_end_while_they_are_moved_are_counted_and_told_once_and_nothing_stays(Change change)
-            throws Exception {
+    void flows_that_end_during_a_migration_are_reported_once_and_leave_no_records(Change change) throws Exception {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
             lab.inside("lb", () -> lab.open(XdpMode.NATIVE, TrafficLab.VIP, TrafficLab.TARGET))
                     .close();
@@ -178,8 +177,7 @@ class TakeoverTest {
                     source.read(events::add, 100);
                 }
                 if (change == Change.ABI) {
-                    conversations.remove(
-                            4); // flows that started and ended in the earlier maps, which have reported them
+                    conversations.remove(4); // this flow began and ended in the earlier maps, which have reported it
                 }
                 assertThat(events)
                         .filteredOn(event -> event.what() instanceof RawEvent.End)
@@ -213,7 +211,7 @@ class TakeoverTest {
         }
     }
 
-    /** The number of records in the table that is in use, but for half-open flows. */
+    /** Counts the records in the active table, except for half-open flows. */
     private int records() {
         int[] records = {0};
         try (BpfMap map = BpfMap.open(lab.pins().resolve(AbiCheck.hash()).resolve(MapShape.FLOWS))) {
@@ -226,7 +224,7 @@ class TakeoverTest {
     }
 
     @Test
-    void flows_of_a_move_that_another_version_broke_off_are_taken_over() throws Exception {
+    void flows_are_taken_over_from_an_interrupted_migration_of_another_version() throws Exception {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
             lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))
                     .close();
@@ -247,7 +245,7 @@ class TakeoverTest {
     }
 
     @Test
-    void less_room_than_flows_is_refused_in_words_and_every_flow_goes_on() throws Exception {
+    void limit_below_the_flow_count_is_refused_and_all_flows_continue() throws Exception {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
             lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))
                     .close();
@@ -266,7 +264,7 @@ class TakeoverTest {
     }
 
     @Test
-    void flows_that_are_only_remembered_make_room_for_a_smaller_table() throws Exception {
+    void deleted_flows_are_evicted_to_fit_a_lower_limit() throws Exception {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
             for (int i = 0; i < 3; i++) {
                 try (KernelDataplane dataplane = i == 0
@@ -288,7 +286,7 @@ class TakeoverTest {
     }
 
     @Test
-    void the_limits_of_the_table_in_force_stay_until_the_programs_are_switched() throws Exception {
+    void active_table_keeps_its_limits_until_the_programs_are_switched() throws Exception {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
             lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))
                     .close();
@@ -314,18 +312,15 @@ class TakeoverTest {
         }
     }
 
-    private int resting() {
+    private int expiryPausedUntil() {
         try (BpfMap map = BpfMap.open(lab.pins().resolve(AbiCheck.hash()).resolve(MapShape.SETTINGS));
                 MappedArray memory = map.map()) {
             return memory.readInt(0, NodeAbi.Settings.EXPIRY_PAUSED_UNTIL.offset());
         }
     }
 
-    /**
-     * Checks that expiry continues soon, because a killed start may have paused it. The clock of each set of maps shows its last
-     * run.
-     */
-    private void assertRestEnds() {
+    /** Checks that expiry resumes soon, because an interrupted takeover may have paused it. */
+    private void assertExpiryResumes() {
         List<Path> sets = PinDirectory.children(lab.pins()).stream()
                 .filter(MapSets::isSet)
                 .toList();
@@ -339,7 +334,7 @@ class TakeoverTest {
                                 || until - (int) Counters.jiffies(expiry)
                                         <= (NodeAbi.EXPIRY_PAUSE_SECONDS + 1)
                                                 * settings.jiffies().hz())
-                        .as("the rest of " + set)
+                        .as("the expiry pause of " + set)
                         .isTrue();
             }
         }
@@ -354,7 +349,7 @@ class TakeoverTest {
         return lab.settings().withMaxConnections(round % 2 == 0 ? 50_000 : 1000);
     }
 
-    /** Kills a start one step later than the previous one. Returns false if it had no more steps. */
+    /** Interrupts a takeover one step later than the previous time. Returns false if there was no further step. */
     private boolean killAfter(List<Step> earlier, Settings settings) throws Exception {
         int wanted = earlier.size();
         List<Step> steps = new ArrayList<>();
@@ -390,7 +385,7 @@ class TakeoverTest {
             assertThat(names(lab.pins())).as(when).containsExactlyInAnyOrder(AbiCheck.hash(), "links");
             assertThat(names(lab.pins().resolve(AbiCheck.hash()))).hasSize(MapShape.ALL.size());
             assertThat(dataplane.flowsOn(1)).as(when).isEqualTo(conversations.size());
-            assertThat(resting()).as(when).isZero();
+            assertThat(expiryPausedUntil()).as(when).isZero();
         }
         Set<Integer> earlierMaps = Set.copyOf(maps);
         Set<Integer> earlierPrograms = Set.copyOf(programs);
@@ -432,7 +427,7 @@ class TakeoverTest {
         }
     }
 
-    /** The kernel frees them a little later than it reports. */
+    /** Waits, because the kernel frees maps and programs asynchronously. */
     private void assertNoneIsLeft(Set<Integer> usedMaps, Set<Integer> usedPrograms) {
         maps.removeAll(usedMaps);
         programs.removeAll(usedPrograms);

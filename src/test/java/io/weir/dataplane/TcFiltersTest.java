@@ -27,7 +27,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The data path as kernels before 6.6 have it at TC: filters on clsact, which cannot be pinned. */
+/** Tests attaching with clsact filters, which kernels before 6.6 need and which cannot be pinned. */
 @LabTest
 class TcFiltersTest {
 
@@ -53,7 +53,7 @@ class TcFiltersTest {
     }
 
     @Test
-    void before_kernel_6_6_filters_on_clsact_do_the_same() throws Exception {
+    void filters_are_attached_replaced_and_detached_in_every_mode() throws Exception {
         inside(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
             for (XdpMode mode : new XdpMode[] {XdpMode.TC, XdpMode.TC, XdpMode.NATIVE, XdpMode.TC}) {
@@ -89,7 +89,7 @@ class TcFiltersTest {
                 dataplane.apply(new Write.Attach(
                         "front", new Image.Hook(NetworkInterfaces.index("front").orElseThrow(), XdpMode.TC)));
             }
-            new PinDirectory(pins).markFilters(false); // as an earlier version leaves it
+            new PinDirectory(pins).markFilters(false); // earlier versions create no marker
             KernelDataplane.open(settings, FILTERS).close();
             assertThat(isSeen.get()).isTrue();
             Detach.everythingUnder(pins, TcHook.Kind.FILTER);
@@ -99,7 +99,7 @@ class TcFiltersTest {
     }
 
     @Test
-    void a_clsact_that_was_there_before_stays() throws Exception {
+    void detach_keeps_a_clsact_that_existed_before() throws Exception {
         namespaces.in("lb", "tc qdisc add dev front clsact");
         inside(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();

@@ -41,7 +41,7 @@ final class TrafficLab {
     static final String VIP = "10.0.1.1";
     static final String TARGET = "10.0.2.2";
 
-    private static final long LOOK_EVERY_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private static final Settings.Timeouts SHORT = new Settings.Timeouts(
             Duration.ofSeconds(300), Duration.ofSeconds(60), Duration.ofSeconds(30), Duration.ofSeconds(1));
@@ -101,7 +101,7 @@ final class TrafficLab {
         return dataplane;
     }
 
-    /** Opens the data path as the next process does. */
+    /** Opens the data path as a restarted node does. */
     static KernelDataplane reopen(Settings settings) {
         return reopen(settings, Takeover.Steps.UNWATCHED);
     }
@@ -165,8 +165,10 @@ final class TrafficLab {
     static void await(BooleanSupplier condition) {
         long deadline = System.nanoTime() + Duration.ofSeconds(30).toNanos();
         while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime()).as("the deadline of what is awaited").isLessThan(deadline);
-            LockSupport.parkNanos(LOOK_EVERY_NANOS);
+            assertThat(System.nanoTime())
+                    .as("the condition holds before the deadline")
+                    .isLessThan(deadline);
+            LockSupport.parkNanos(POLL_NANOS);
         }
     }
 

@@ -66,7 +66,7 @@ class TrafficTest {
         "NATIVE, 2001:db8:1::1, 2001:db8:2::2",
         "GENERIC, 10.0.1.1, 10.0.2.2"
     })
-    void a_connection_goes_to_the_target_and_is_seen_by_every_reader(XdpMode mode, String vip, String target)
+    void connection_reaches_the_target_and_appears_in_flows_counters_and_events(XdpMode mode, String vip, String target)
             throws Exception {
         try (KernelDataplane dataplane = lab.inside("lb", () -> lab.open(mode, vip, target));
                 FlowStream stream = new FlowStream(dataplane.events(), names(target), event -> {});
@@ -109,9 +109,12 @@ class TrafficTest {
         }
     }
 
-    /** A listener without an address leaves the filter of VIPs empty, as the first release does, so the next start makes it anew. */
+    /**
+     * A listener without an address leaves the VIP filter empty, as the first release does, so the restart must rebuild
+     * it.
+     */
     @Test
-    void a_connection_whose_listener_was_removed_goes_on_after_a_restart() throws Exception {
+    void connection_of_a_removed_listener_survives_a_restart() throws Exception {
         Image.ServiceKey anywhere = new Image.ServiceKey(Optional.empty(), 2, 80, Protocol.TCP);
         KernelDataplane first = lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET));
         try (ServerSocket server = lab.listen(TrafficLab.TARGET);
@@ -131,8 +134,7 @@ class TrafficTest {
 
     @ParameterizedTest
     @CsvSource({"10.0.1.1, 10.0.2.2", "2001:db8:1::1, 2001:db8:2::2"})
-    void a_connection_that_an_operator_ends_is_counted_out_once_and_listed_no_more(String vip, String target)
-            throws Exception {
+    void deleted_connection_is_no_longer_counted_or_listed(String vip, String target) throws Exception {
         try (KernelDataplane dataplane = lab.inside("lb", () -> lab.open(XdpMode.NATIVE, vip, target));
                 EventSource events = dataplane.events();
                 ServerSocket server = lab.listen(target);
@@ -174,7 +176,7 @@ class TrafficTest {
     }
 
     @Test
-    void a_connection_survives_another_process_and_another_table_size() throws Exception {
+    void connection_survives_restarts_that_resize_the_table() throws Exception {
         try (ServerSocket server = lab.listen("10.0.2.2")) {
             KernelDataplane first = lab.inside("lb", () -> lab.open(XdpMode.NATIVE, "10.0.1.1", "10.0.2.2"));
             try (TrafficLab.Conversation conversation = lab.new Conversation(server, "10.0.1.1")) {
@@ -200,7 +202,7 @@ class TrafficTest {
     }
 
     @Test
-    void a_connection_goes_on_while_the_mode_of_xdp_changes() throws Exception {
+    void connection_survives_changes_of_the_xdp_mode() throws Exception {
         try (ServerSocket server = lab.listen("10.0.2.2");
                 KernelDataplane dataplane = lab.inside("lb", () -> lab.open(XdpMode.GENERIC, "10.0.1.1", "10.0.2.2"));
                 TrafficLab.Conversation conversation = lab.new Conversation(server, "10.0.1.1")) {

@@ -66,7 +66,7 @@ class TwoDataPathsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
-    void what_both_need_of_the_kernel_stays_until_the_last_is_taken_off(int first) throws Exception {
+    void shared_sysctls_are_restored_only_when_the_last_data_path_is_detached(int first) throws Exception {
         String before = sysctls();
         attach(0, "front0", TcHook.Kind.LINK);
         attach(1, "front1", TcHook.Kind.LINK);
@@ -89,7 +89,7 @@ class TwoDataPathsTest {
 
     @ParameterizedTest
     @EnumSource(TcHook.Kind.class)
-    void an_interface_has_one_data_path_and_the_other_is_told_which(TcHook.Kind kind) throws Exception {
+    void attaching_to_another_data_paths_interface_fails_and_names_the_owner(TcHook.Kind kind) throws Exception {
         attach(0, "front0", kind);
         assertThatThrownBy(() -> attach(1, "front0", kind))
                 .isInstanceOf(DataplaneException.class)
@@ -102,7 +102,7 @@ class TwoDataPathsTest {
     }
 
     @Test
-    void before_kernel_6_6_too_each_takes_off_its_own() throws Exception {
+    void detach_removes_only_the_tc_filters_of_its_own_data_path() throws Exception {
         attach(0, "front0", TcHook.Kind.FILTER);
         attach(1, "front1", TcHook.Kind.FILTER);
         assertThat(inside("lb", () -> Detach.everythingUnder(pins.getFirst(), TcHook.Kind.FILTER)))
@@ -113,7 +113,7 @@ class TwoDataPathsTest {
     }
 
     @Test
-    void one_that_is_attached_in_another_network_namespace_is_left_alone() throws Exception {
+    void data_path_of_another_network_namespace_cannot_be_opened_or_detached() throws Exception {
         attach(0, "front0", TcHook.Kind.LINK);
         String elsewhere = "the data path under " + pins.getFirst() + " is attached in another network namespace";
         assertThatThrownBy(() -> inside("other", () -> open(0, TcHook.Kind.LINK)))
@@ -127,7 +127,7 @@ class TwoDataPathsTest {
 
     /** The other namespace has an interface with the same name. */
     @Test
-    void who_reads_one_from_another_network_namespace_is_told_where_it_is_attached() throws Exception {
+    void reading_from_another_network_namespace_reports_where_the_data_path_is_attached() throws Exception {
         attach(0, "front0", TcHook.Kind.LINK);
         assertThat(inside("lb", () -> elsewhere(0))).isEmpty();
         assertThat(inside("lb", () -> hooks(0))).containsExactly("front0");
@@ -153,7 +153,7 @@ class TwoDataPathsTest {
     }
 
     @Test
-    void one_whose_network_namespace_is_gone_is_taken_over() throws Exception {
+    void data_path_of_a_deleted_network_namespace_is_taken_over() throws Exception {
         attach(0, "front0", TcHook.Kind.LINK);
         namespaces.remove("lb");
         namespaces.make("lb");
@@ -167,7 +167,7 @@ class TwoDataPathsTest {
     }
 
     @Test
-    void interfaces_of_one_name_in_two_namespaces_are_two() throws Exception {
+    void interfaces_with_the_same_name_in_two_namespaces_do_not_conflict() throws Exception {
         attach(0, "front0", TcHook.Kind.LINK);
         inside("other", () -> {
             try (KernelDataplane dataplane = open(1, TcHook.Kind.LINK)) {

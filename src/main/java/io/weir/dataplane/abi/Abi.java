@@ -12,7 +12,7 @@ public final class Abi {
     public static final int FAMILY_V4 = 4;
     public static final int FAMILY_V6 = 6;
 
-    /** All structs, enums and maps, as they were compiled with the programs. */
+    /** The BTF of all shared structs, enums and maps. */
     static final Btf TYPES = Btf.ofObject(ObjectFiles.read(ObjectFiles.SHIPPED, "weir_abi"));
 
     private Abi() {}

@@ -45,13 +45,13 @@ public final class AbiCheck {
         List<String> differences = differences(types);
         if (!differences.isEmpty()) {
             throw new DataplaneException(
-                    "the object " + object + " is of another ABI: build again (it has another "
+                    "the object " + object + " has a different ABI: rebuild it (differences: "
                             + String.join(", ", differences) + ")",
                     0);
         }
     }
 
-    /** Twelve hexadecimal digits that change with any layout, enum or map. They name the directory of pins. */
+    /** Returns twelve hexadecimal digits that change with any layout, enum or map. The pin directory has this name. */
     public static String hash() {
         return HASH;
     }

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.dataplane.abi;
 
-/** The structs of {@code bpf/abi/diagnosis.h}. Those that have a {@code struct flow_ends} begin with it. */
+/**
+ * The structs of {@code bpf/abi/diagnosis.h}. If a struct contains a {@code struct flow_ends}, that is its first field.
+ */
 public final class DiagnosisAbi {
 
     public static final int NO_PROXY = -1;
@@ -17,7 +19,7 @@ public final class DiagnosisAbi {
 
     private DiagnosisAbi() {}
 
-    /** Who a connection is between. */
+    /** The client, VIP and target of a connection. */
     public static final class FlowEnds {
         public static final Layout LAYOUT = Layout.of("flow_ends");
         public static final Field CLIENT = LAYOUT.field("client");
@@ -35,7 +37,7 @@ public final class DiagnosisAbi {
         private FlowEnds() {}
     }
 
-    /** What failed connections are counted by. */
+    /** The key of the counters of failed connections. */
     public static final class FailureKey {
         public static final Layout LAYOUT = Layout.of("failure_key");
         public static final Field PROXY = LAYOUT.field("proxy");
@@ -55,7 +57,7 @@ public final class DiagnosisAbi {
         private Failure() {}
     }
 
-    /** The packets that are traced. */
+    /** Selects the packets to trace. */
     public static final class TraceFilter {
         public static final Layout LAYOUT = Layout.of("trace_filter");
         public static final Field CLIENT = LAYOUT.field("client");
@@ -85,7 +87,7 @@ public final class DiagnosisAbi {
         private Trace() {}
     }
 
-    /** A connection, and what would happen to it. */
+    /** The input and output of {@code weir explain}: a connection, and how the data path would handle it. */
     public static final class Question {
         public static final Layout LAYOUT = Layout.of("question");
         public static final Field NAME = LAYOUT.field("name");

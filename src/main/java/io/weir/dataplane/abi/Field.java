@@ -7,13 +7,13 @@ import java.nio.ByteOrder;
 import java.util.Objects;
 
 /**
- * A member of a C struct. Values up to 4 bytes read as unsigned.
+ * A member of a C struct. Values of up to 4 bytes are read as unsigned.
  *
- * @param name as in C
- * @param offset bytes from the struct's start
- * @param width bytes of one element
- * @param count elements of an array, 1 otherwise
- * @param bigEndian whether it is in network order
+ * @param name the member's name in C
+ * @param offset the offset in the struct, in bytes
+ * @param width the size of one element, in bytes
+ * @param count the number of elements; 1 unless the member is an array
+ * @param bigEndian whether the member is in network byte order
  */
 public record Field(String name, int offset, int width, int count, boolean bigEndian) {
 
@@ -45,14 +45,14 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
             case 2 -> ordered(struct.get(SHORT, at) & 0xffffL);
             case 4 -> ordered(struct.get(INT, at) & 0xffffffffL);
             case 8 -> ordered(struct.get(LONG, at));
-            default -> throw new IllegalStateException(name + " is no number");
+            default -> throw new IllegalStateException(name + " is not a number");
         };
     }
 
     /**
-     * Reads from a copy, which is several times as fast without the second compiler.
+     * Reads from a byte array. Without the C2 compiler, that is several times faster than reading a memory segment.
      *
-     * @param struct where the struct starts in the bytes
+     * @param struct the offset of the struct in the array
      */
     public long get(byte[] bytes, int struct, int index) {
         int step = bigEndian ? 1 : -1; // the data path builds only for little-endian hosts
@@ -64,7 +64,7 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
         return value;
     }
 
-    /** Writes to a struct that will be copied, for the same reason. */
+    /** Writes to a byte array, which without the C2 compiler is faster than writing to a memory segment. */
     public void set(byte[] struct, long value) {
         set(struct, 0, value);
     }
@@ -89,11 +89,14 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
             case 2 -> struct.set(SHORT, at, (short) ordered(value));
             case 4 -> struct.set(INT, at, (int) ordered(value));
             case 8 -> struct.set(LONG, at, ordered(value));
-            default -> throw new IllegalStateException(name + " is no number");
+            default -> throw new IllegalStateException(name + " is not a number");
         }
     }
 
-    /** Swaps the bytes here and not by a second layout, because an access is compiled inline only if its layout is a constant. */
+    /**
+     * Swaps the bytes here instead of using a big-endian layout, because the JIT inlines an access only if its layout
+     * is a constant.
+     */
     private long ordered(long value) {
         return bigEndian && LITTLE_ENDIAN ? Long.reverseBytes(value) >>> (Long.SIZE - Byte.SIZE * width) : value;
     }

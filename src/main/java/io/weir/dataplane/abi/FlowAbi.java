@@ -43,7 +43,7 @@ public final class FlowAbi {
         private Hop() {}
     }
 
-    /** The record of a flow. Of IPv6, its addresses stand in the next one. */
+    /** The record of a flow. IPv6 addresses are stored in the following record slot. */
     public static final class Flow {
         public static final Layout LAYOUT = Layout.of("flow");
         public static final Field CLIENT = LAYOUT.field("client");
@@ -73,13 +73,13 @@ public final class FlowAbi {
 
         private Flow() {}
 
-        /** The number of the proxy. */
+        /** Reads the proxy's number, which takes three bytes. */
         public static int proxy(MemorySegment flow) {
             return (int) (PROXY.get(flow, 0) | PROXY.get(flow, 1) << 8 | PROXY.get(flow, 2) << 16);
         }
     }
 
-    /** The addresses of a flow that has one of IPv6. */
+    /** The addresses of a flow with at least one IPv6 address. */
     public static final class FlowAddresses {
         public static final Layout LAYOUT = Layout.of("flow_addresses");
         public static final Field CLIENT = LAYOUT.field("client");
@@ -107,7 +107,7 @@ public final class FlowAbi {
         private FlowTotals() {}
     }
 
-    /** The fragments of one datagram. */
+    /** Identifies the datagram that a fragment belongs to. */
     public static final class FragmentKey {
         public static final Layout LAYOUT = Layout.of("fragment_key");
         public static final Field SOURCE = LAYOUT.field("source");
@@ -138,7 +138,7 @@ public final class FlowAbi {
         private CheckKey() {}
     }
 
-    /** Where the packets of that connection go. */
+    /** The VIP and target that a health check's packets are sent to. */
     public static final class Check {
         public static final Layout LAYOUT = Layout.of("check");
         public static final Field VIP = LAYOUT.field("vip");

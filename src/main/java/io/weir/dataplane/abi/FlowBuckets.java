@@ -4,10 +4,10 @@ import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 
 /**
- * The bucket in which a client's flows stand, as {@code flow_home} of {@code bpf/flow/table.h} computes it.
+ * Computes the home bucket of a client's flows, like {@code flow_home} in {@code bpf/flow/table.h}.
  *
- * @param buckets in the table
- * @param key the secret of the table
+ * @param buckets the number of buckets in the table
+ * @param key the table's secret hash key
  */
 public record FlowBuckets(int buckets, long key) {
 
@@ -27,7 +27,7 @@ public record FlowBuckets(int buckets, long key) {
         return (int) ((hash * FINISH >>> 32) * buckets >>> 32);
     }
 
-    /** As {@code hash_mix} of {@code bpf/packet/hash.h}. */
+    /** The same function as {@code hash_mix} in {@code bpf/packet/hash.h}. */
     public static long mix(long hash, long word) {
         long mixed = (hash ^ word) * MIX;
         return mixed ^ mixed >>> 32;

@@ -1,6 +1,6 @@
 package io.weir.dataplane.abi;
 
-/** The structs of {@code bpf/abi/abi.h} for orders of the node, and for flows that peers carry. */
+/** The structs for the node's commands to the data path ("orders" in C), and for shadows of peers' flows. */
 public final class FlowCommandAbi {
 
     public static final int SHADOW_OWNERS = ShadowState.OWNED.count();
@@ -23,7 +23,7 @@ public final class FlowCommandAbi {
 
     private FlowCommandAbi() {}
 
-    /** The owner of flows with a certain number. */
+    /** The peer that an owner number stands for. */
     public static final class ShadowOwner {
         public static final Layout LAYOUT = Layout.of("shadow_owner");
         public static final Field TABLE = LAYOUT.field("table");
@@ -32,7 +32,7 @@ public final class FlowCommandAbi {
         private ShadowOwner() {}
     }
 
-    /** Counts over all flows of peers. */
+    /** The number of shadows, in total and by owner. */
     public static final class ShadowState {
         public static final Layout LAYOUT = Layout.of("shadow_state");
         public static final Field ALL = LAYOUT.field("all");
@@ -42,7 +42,7 @@ public final class FlowCommandAbi {
         private ShadowState() {}
     }
 
-    /** What to do about one flow, with the result. */
+    /** A command for one flow, and its result. */
     public static final class FlowOrder {
         public static final Layout LAYOUT = Layout.of("flow_order");
         public static final Field CLIENT = LAYOUT.field("client");
@@ -76,10 +76,10 @@ public final class FlowCommandAbi {
 
         private FlowOrder() {}
 
-        public static void proxy(byte[] order, int number) {
-            PROXY.set(order, 0, number);
-            PROXY.set(order, 1, number >>> 8);
-            PROXY.set(order, 2, number >>> 16);
+        public static void proxy(byte[] command, int number) {
+            PROXY.set(command, 0, number);
+            PROXY.set(command, 1, number >>> 8);
+            PROXY.set(command, 2, number >>> 16);
         }
     }
 }

@@ -1,6 +1,6 @@
 package io.weir.dataplane.abi;
 
-/** {@code enum flow_state}; the order is that of {@code bpf/abi/abi.h}. */
+/** Mirrors {@code enum flow_state} in {@code bpf/abi/flow.h}, in the same order. */
 public enum FlowState {
     NONE,
     SYN_SENT,

@@ -3,11 +3,11 @@ package io.weir.dataplane.abi;
 import java.time.Duration;
 
 /**
- * The kernel's clock for BPF programs. The kernel does not show its tick rate, but it follows from one reading of jiffies and the
- * monotonic clock: jiffies64 starts at {@code (u32) (-300 * HZ)} when the monotonic clock is zero (INITIAL_JIFFIES in
- * linux/jiffies.h).
+ * The kernel's clock for BPF programs. The kernel does not expose its tick rate, but the rate follows from one reading
+ * of both jiffies and the monotonic clock: jiffies64 starts at {@code (u32) (-300 * HZ)} when the monotonic clock is
+ * zero (INITIAL_JIFFIES in linux/jiffies.h).
  *
- * @param hz jiffies in a second
+ * @param hz the number of jiffies per second
  */
 public record Jiffies(int hz) {
 
@@ -20,8 +20,10 @@ public record Jiffies(int hz) {
     private static final long WORD = 0xffffffffL;
 
     /**
-     * @param jiffies low 32 bits, read at the same moment as
-     * @param nanos of the monotonic clock
+     * Derives the tick rate from simultaneous readings of both clocks.
+     *
+     * @param jiffies the low 32 bits of jiffies
+     * @param nanos the monotonic clock
      */
     public static Jiffies at(long jiffies, long nanos) {
         int best = POSSIBLE[0];
@@ -29,7 +31,7 @@ public record Jiffies(int hz) {
         for (int hz : POSSIBLE) {
             long counted = jiffies + BEFORE_BOOT_SECONDS * hz & WORD;
             long expected = (nanos / NANOS * hz + nanos % NANOS * hz / NANOS) & WORD;
-            // The counter wraps after 49 days at 1000 Hz, so the distance does too.
+            // The counter wraps after 49 days at 1000 Hz, so compare modulo 2^32.
             long distance = Math.abs((int) (counted - expected)) * MILLIS / hz;
             if (distance < least) {
                 least = distance;
@@ -47,20 +49,17 @@ public record Jiffies(int hz) {
         return Duration.ofMillis(jiffies * MILLIS / hz);
     }
 
-    /** A reading after so much more time. */
+    /** Adds nanoseconds to a jiffies value. */
     public long later(long jiffies, long nanos) {
         return jiffies + nanos / NANOS * hz + nanos % NANOS * hz / NANOS & WORD;
     }
 
-    /**
-     * Jiffies from one moment to another. 0 if the earlier one is the later: a record may be written after the clock was
-     * read.
-     */
+    /** Returns {@code now - then}, or 0 if that is negative: a record may be written after the clock was read. */
     public static int elapsed(long then, long now) {
         return Math.max(0, (int) (now - then));
     }
 
-    /** The time from a moment that a record has. */
+    /** Returns {@link #elapsed} as a duration. */
     public Duration since(long then, long now) {
         return duration(elapsed(then, now));
     }

@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A C struct of {@code bpf/abi/abi.h} as the compiler made it.
+ * The compiled layout of a C struct in {@code bpf/abi/abi.h}.
  *
- * @param name of the struct in C
- * @param size bytes
+ * @param name the struct's name in C
+ * @param size the struct's size in bytes
  */
 public record Layout(String name, int size, List<Field> fields) {
 
@@ -42,7 +42,7 @@ public record Layout(String name, int size, List<Field> fields) {
 
     private static DataplaneException missing(String what) {
         return new DataplaneException(
-                "the objects of the data path are of another build: they have no " + what + "; build again", 0);
+                "the BPF objects come from another build: they have no " + what + "; rebuild them", 0);
     }
 
     /** Zeroed memory for one struct. */

@@ -3,7 +3,7 @@ package io.weir.dataplane.abi;
 import io.weir.linux.bpf.Btf;
 import java.util.List;
 
-/** The maps of {@code bpf/abi/maps.h}: their names, which their pins have too, and their shapes as they were compiled. */
+/** The names and compiled declarations of the maps in {@code bpf/abi/}. A map's pin has the same name as the map. */
 public final class MapShape {
 
     public static final String FLOWS = "flows";
@@ -79,7 +79,7 @@ public final class MapShape {
     /** The maps of bpf/abi/hello_maps.h, which only a data path with SNI routes has. */
     static final List<String> OF_HELLOS = List.of(HELLO_SETS, HELLOS, ROUTE_MARKS, TARGET_OPTIONS, HELLO_SCRATCH);
 
-    /** Every map of bpf/abi/maps.h, in its order. */
+    /** The maps that every data path has, in the order of their declarations. */
     public static final List<Btf.MapDeclaration> ALL = Abi.TYPES.maps().stream()
             .filter(map -> !OF_HELLOS.contains(map.name()))
             .toList();

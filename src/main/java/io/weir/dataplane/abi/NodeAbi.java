@@ -32,9 +32,9 @@ public final class NodeAbi {
     private NodeAbi() {}
 
     /**
-     * A destination MAC of frames at an interface.
+     * Builds a key of the map {@code local_macs}.
      *
-     * @param mac its six bytes, the first one in the lowest byte
+     * @param mac the six bytes of the MAC address, with the first in the lowest byte
      */
     public static long localMacKey(int interfaceIndex, long mac) {
         return mac | (long) interfaceIndex << 48;
@@ -45,7 +45,7 @@ public final class NodeAbi {
         return interfaceIndex % Settings.LOCAL_MACS.count();
     }
 
-    /** What an interface can do. */
+    /** The capabilities of an interface. */
     public static final class Link {
         public static final Layout LAYOUT = Layout.of("link");
         public static final Field FLAGS = LAYOUT.field("flags");
@@ -82,7 +82,7 @@ public final class NodeAbi {
         private ServerMac() {}
     }
 
-    /** The interface by which fragments wait for the first one of their datagram. */
+    /** The interface that delays fragments until the first fragment of their datagram arrives. */
     public static final class WaitingLine {
         public static final Layout LAYOUT = Layout.of("waiting_line");
         public static final Field INTERFACE = LAYOUT.field("interface");

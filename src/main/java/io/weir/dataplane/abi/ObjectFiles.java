@@ -9,15 +9,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The compiled data path.
+ * The compiled BPF objects.
  *
- * @param elf the objects' bytes by name, in the order they are loaded
+ * @param elf the content of each object by name, in load order
  */
 public record ObjectFiles(Map<String, byte[]> elf) {
 
     public static final List<String> NAMES = List.of("weir_xdp", "weir_tc", "weir_expire", "weir_order", "weir_hello");
 
-    /** The folder of the class path that has the program's own objects. */
+    /** The class path folder with the objects of this build. */
     public static final String SHIPPED = "/bpf";
 
     /** The objects on the class path. */
@@ -27,13 +27,13 @@ public record ObjectFiles(Map<String, byte[]> elf) {
         return new ObjectFiles(elf);
     }
 
-    /** One object of a folder of the class path. */
+    /** Reads one object from a class path folder. */
     public static byte[] read(String folder, String name) {
         String resource = folder + "/" + name + ".bpf.o";
         try (InputStream stream = ObjectFiles.class.getResourceAsStream(resource)) {
             if (stream == null) {
                 throw new DataplaneException(
-                        "the data path is not built in: no " + resource + " on the class path; build again", 0);
+                        "the BPF object " + resource + " is not on the class path: rebuild weir", 0);
             }
             return stream.readAllBytes();
         } catch (IOException failed) {

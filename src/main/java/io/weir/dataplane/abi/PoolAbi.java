@@ -5,7 +5,7 @@ package io.weir.dataplane.abi;
 public final class PoolAbi {
     private PoolAbi() {}
 
-    /** The connections of a target. */
+    /** The connection count and limit of a target. */
     public static final class Load {
         public static final Layout LAYOUT = Layout.of("load");
         public static final Field ACTIVE = LAYOUT.field("active");
@@ -14,7 +14,7 @@ public final class PoolAbi {
         private Load() {}
     }
 
-    /** A prefix of a list of clients. */
+    /** A client prefix in an access list. */
     public static final class AccessKey {
         public static final Layout LAYOUT = Layout.of("access_key");
         public static final Field PREFIX_LENGTH = LAYOUT.field("prefix_length");
@@ -25,7 +25,7 @@ public final class PoolAbi {
         private AccessKey() {}
     }
 
-    /** What flows need to know of their proxy. */
+    /** The timeouts and persistence settings of a proxy. */
     public static final class ProxyOptions {
         public static final Layout LAYOUT = Layout.of("proxy_options");
         public static final Field ESTABLISHED_TIMEOUT_SEC = LAYOUT.field("established_timeout_sec");
@@ -37,7 +37,7 @@ public final class PoolAbi {
         private ProxyOptions() {}
     }
 
-    /** A stored client. */
+    /** A client in the persistence table. */
     public static final class PersistenceKey {
         public static final Layout LAYOUT = Layout.of("persistence_key");
         public static final Field CLIENT = LAYOUT.field("client");
@@ -48,7 +48,7 @@ public final class PoolAbi {
         private PersistenceKey() {}
     }
 
-    /** Its server. */
+    /** The server that a client in the persistence table is bound to. */
     public static final class Persistence {
         public static final Layout LAYOUT = Layout.of("persistence");
         public static final Field ADDRESS = LAYOUT.field("address");

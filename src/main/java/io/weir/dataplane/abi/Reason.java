@@ -76,7 +76,7 @@ public enum Reason {
         PASSED,
         PASSED_REWRITTEN,
         DROPPED,
-        /** It has ended at this host, which speaks for a target that is not known yet. */
+        /** Consumed by delayed binding, which answers the client until a target is chosen. */
         TAKEN;
 
         /** The name in metrics and status. */

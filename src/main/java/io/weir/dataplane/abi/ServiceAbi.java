@@ -40,7 +40,7 @@ public final class ServiceAbi {
         private ServiceKey() {}
     }
 
-    /** The key of a block of ports, of a listener for a range. */
+    /** The key of one block of ports in a listener's port range. */
     public static final class RangeKey {
         public static final Layout LAYOUT = Layout.of("range_key");
         public static final Field PREFIX_LENGTH = LAYOUT.field("prefix_length");
@@ -85,7 +85,7 @@ public final class ServiceAbi {
         private Route() {}
     }
 
-    /** A slice of the slots. */
+    /** The position of a group's Maglev table in the map {@code slots}. */
     public static final class Group {
         public static final Layout LAYOUT = Layout.of("group");
         public static final Field OFFSET = LAYOUT.field("offset");
@@ -103,7 +103,7 @@ public final class ServiceAbi {
         private SniKey() {}
     }
 
-    /** What the hellos of a proxy led to. */
+    /** The number of TLS hellos of a proxy, by outcome. */
     public static final class HelloCounts {
         public static final Layout LAYOUT = Layout.of("hello_counts");
         public static final Field OUTCOMES = LAYOUT.field("outcomes");

@@ -6,48 +6,47 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The sizes of the flow table and its totals. A record takes 64 bytes, one of IPv6 128. The table has room for more than
- * there are connections: when all are IPv4, they fill a third of it, so that nearly every one stands where it is looked for
- * first; when all are IPv6, two thirds. The rest is for half-open flows.
+ * The sizes of the maps that depend on {@code :max-connections}. A flow record takes 64 bytes, or 128 for IPv6. The
+ * flow table is larger than the connection limit. IPv4 connections fill at most a third of it, so that almost every
+ * flow is in its home bucket, and IPv6 connections at most two thirds. The rest is for half-open flows.
  *
- * @param maxConnections of this node
- * @param totals whether packets and bytes of every flow are kept from the start; if not, a later wish for them is
- *     served for the first so many flows, and the others are counted under {@code no_memory}
- * @param shadows flows of peers held ready
+ * @param maxConnections this node's connection limit
+ * @param totals whether there is room to count the packets and bytes of every flow. Otherwise, if statistics are
+ *     enabled later, only 65,536 flows get counters and the others are counted as {@code no_memory}
+ * @param shadows the maximum number of replicated flows of peers
  */
 public record Sizes(int maxConnections, boolean totals, int shadows) {
 
     private static final int WAYS = FlowAbi.FlowBucket.FLOWS.count();
 
-    /** A flow stands in one of so many buckets: {@code BUCKETS_TRIED} of {@code bpf/flow/table.h}. */
+    /** The number of buckets that a flow can be stored in: {@code BUCKETS_TRIED} in {@code bpf/flow/table.h}. */
     public static final int NEIGHBOURS = 16;
 
     private static final int MIN_BUCKETS = 256;
     private static final int MIN_PORT_SETS = 8192;
     private static final int TOTALS_LATER = 65536;
 
-    /** Of stored clients. A node without any still pays 16 bytes for each that it could have. */
+    /** The maximum size of the persistence table. Each entry costs 16 bytes even while it is unused. */
     private static final int MAX_STORED = 1 << 20;
 
     private static final int MIN_STORED = 1 << 14;
 
     public Sizes {
         if (maxConnections < 1 || maxConnections > 100_000_000) {
-            throw new IllegalArgumentException("connections are 1 to 100,000,000, not " + maxConnections);
+            throw new IllegalArgumentException("the connection limit must be 1 to 100,000,000, not " + maxConnections);
         }
     }
 
-    /** Without totals and peers. */
+    /** Sizes without flow totals and shadows. */
     public Sizes(int maxConnections) {
         this(maxConnections, false);
     }
 
-    /** Without peers. */
+    /** Sizes without shadows. */
     public Sizes(int maxConnections, boolean totals) {
         this(maxConnections, totals, 0);
     }
 
-    /** The sizes for these settings. */
     public static Sizes of(Settings settings) {
         Cluster cluster = settings.control().cluster();
         boolean shadows = cluster.enabled() && cluster.sync().conntrack();
@@ -55,14 +54,17 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
                 settings.maxConnections(), settings.keepsStatistics(), shadows ? settings.maxConnections() : 0);
     }
 
-    /** Buckets of the flow table. */
+    /** The number of buckets in the flow table. */
     public int buckets() {
         long places = 28L * maxConnections / 10 + 14L * shadows / 10;
         long groups = Math.ceilDiv(places, (long) WAYS * NEIGHBOURS);
         return Math.toIntExact(Math.max(MIN_BUCKETS, groups * NEIGHBOURS));
     }
 
-    /** Sets of the index of source ports. They follow from the buckets, because the index stays with its table. One busy target's TIME-WAIT fits in. */
+    /**
+     * The number of sets in the source port index. It depends only on the number of buckets, because the index is
+     * replaced together with the flow table. The minimum holds the TIME-WAIT ports of one busy target.
+     */
     public int portSets() {
         return Math.max(MIN_PORT_SETS, buckets() / 2 * 7);
     }
@@ -72,7 +74,7 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
         return maxConnections - maxConnections / 4;
     }
 
-    /** max_entries of a map that depends on the connections; empty for the others. */
+    /** Returns {@code max_entries} for a map whose size depends on the connection limit, and empty for other maps. */
     public Optional<Integer> of(String map) {
         return Optional.ofNullable(Map.of(
                         MapShape.FLOWS,

@@ -10,10 +10,16 @@ import java.util.Optional;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 
-/** A record of the flow table, read from a copy of its bucket. One object serves all records of a walk, and each only during the call. */
+/**
+ * A cursor over the records in a copy of a flow table bucket. The same object is reused for all records of a scan, so a
+ * visitor must not keep it.
+ */
 public final class StoredFlow {
 
-    /** The way's bits in the number of a place, see {@code bpf/flow/table.h}. */
+    /**
+     * The number of low bits of a place number that hold the way (the index in the bucket), see {@code
+     * bpf/flow/table.h}.
+     */
     static final int WAY_BITS = 5;
 
     private static final int BOTH_FINS = FlowAbi.FLOW_FIN_CLIENT | FlowAbi.FLOW_FIN_TARGET;
@@ -38,7 +44,7 @@ public final class StoredFlow {
     public boolean next() {
         int state = FlowAbi.Flow.STATE.offset();
         for (int at = start + WAYS.width(); at < bucket.length; at += WAYS.width()) {
-            if (bucket[at + state] != 0) { // 0 is a free way, or the second line of a record
+            if (bucket[at + state] != 0) { // state 0 is a free slot, or the second half of an IPv6 record
                 start = at;
                 return true;
             }
@@ -49,8 +55,8 @@ public final class StoredFlow {
     /**
      * Visits the records of a bucket.
      *
-     * @param visitor returns whether to go on
-     * @return whether to go on
+     * @param visitor returns false to stop
+     * @return false if the visitor stopped
      */
     public boolean each(int bucketIndex, MemorySegment bucket, Predicate<StoredFlow> visitor) {
         load(bucketIndex, bucket);
@@ -83,7 +89,10 @@ public final class StoredFlow {
         return target(tunnel());
     }
 
-    /** The target behind this tunnel. Pass 0 for a record of an earlier layout, which has other fields where {@link #tunnel()} reads. */
+    /**
+     * Reads the target, whose address family depends on the tunnel. Pass 0 for a record with an earlier layout, which
+     * has no tunnel field.
+     */
     public Flow.Peer target(int tunnel) {
         IpAddress.Family family = tunnel == 0 ? family() : Tunnel.family(tunnel);
         return new Flow.Peer(
@@ -94,14 +103,14 @@ public final class StoredFlow {
         if (family == IpAddress.Family.V4) {
             return new IpAddress(IpAddress.Family.V4, 0, get(word));
         }
-        int line = start | WAYS.width(); // the second of a pair
+        int line = start | WAYS.width(); // the second slot of the pair
         return new IpAddress(
                 IpAddress.Family.V6,
                 whole.get(bucket, line, 0) << 32 | whole.get(bucket, line, 1),
                 whole.get(bucket, line, 2) << 32 | whole.get(bucket, line, 3));
     }
 
-    /** The number of its protocol. */
+    /** The IP protocol number. */
     public int protocol() {
         return getInt(FlowAbi.Flow.PROTOCOL);
     }
@@ -134,7 +143,7 @@ public final class StoredFlow {
         return splice(getInt(FlowAbi.Flow.ACKNOWLEDGMENT), getInt(FlowAbi.Flow.SCALES));
     }
 
-    /** @param addresses the source address with a number */
+    /** @param addresses looks up a source address by its number */
     public Optional<TranslatedSource> source(IntFunction<IpAddress> addresses) {
         int mode = getInt(FlowAbi.Flow.MODE);
         if ((mode & FlowAbi.MODE_FULL_NAT) == 0) {
@@ -149,7 +158,7 @@ public final class StoredFlow {
         return new TranslatedSource(new Flow.Peer(address, port), (mode & FlowAbi.MODE_HOST_SOURCE) != 0);
     }
 
-    /** See {@link Tunnel}. It is in the place of the hop to the client. */
+    /** Returns the flow's {@link Tunnel}, which shares its bytes with {@code client_hop}. */
     public int tunnel() {
         return (get(FlowAbi.Flow.MODE) & FlowAbi.MODE_DSR) == 0 ? 0 : getInt(FlowAbi.Flow.CLIENT_HOP);
     }
@@ -159,7 +168,6 @@ public final class StoredFlow {
         return scales == 0 ? Optional.empty() : Optional.of(new Flow.Splice(offset, scales));
     }
 
-    /** A field of the record. */
     public long get(Field field) {
         return field.get(bucket, start, 0);
     }
@@ -168,7 +176,7 @@ public final class StoredFlow {
         return (int) get(field);
     }
 
-    /** The number of its place, by which its totals and its mark are found. */
+    /** The record's position in the table, which is the key of its totals and its route mark. */
     public int place() {
         return bucketIndex << WAY_BITS | start / WAYS.width();
     }

@@ -5,7 +5,7 @@ public final class TargetAbi {
 
     private TargetAbi() {}
 
-    /** Where a target is. */
+    /** A target's endpoint, and the source address used to reach it. */
     public static final class Target {
         public static final Layout LAYOUT = Layout.of("target");
         public static final Field ADDRESS = LAYOUT.field("address");
@@ -18,7 +18,7 @@ public final class TargetAbi {
         private Target() {}
     }
 
-    /** A target by its endpoint. */
+    /** The key for finding a target's index by its endpoint. */
     public static final class TargetKey {
         public static final Layout LAYOUT = Layout.of("target_key");
         public static final Field ADDRESS = LAYOUT.field("address");

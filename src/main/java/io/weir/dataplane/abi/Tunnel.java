@@ -5,7 +5,7 @@ import io.weir.model.DirectReturn;
 import io.weir.model.IpAddress;
 import java.util.Optional;
 
-/** A {@code struct tunnel} as one number, which is 0 without a tunnel. */
+/** Encodes a {@code struct tunnel} as an int. 0 means no tunnel. */
 public final class Tunnel {
 
     private static final Layout LAYOUT = Layout.of("tunnel");
@@ -28,12 +28,12 @@ public final class Tunnel {
         return tunnel >> SOURCE_SHIFT & 0xff;
     }
 
-    /** The family of the target of a tunnel that is not 0. */
+    /** The address family of the target. The tunnel must not be 0. */
     static IpAddress.Family family(int tunnel) {
         return Addresses.family(tunnel >> FAMILY_SHIFT & 0xff);
     }
 
-    /** How the packets of a flow with this mode and tunnel reach a target that answers directly; empty for the other modes. */
+    /** Returns the direct server return method of a flow, or empty if the flow uses another mode. */
     public static Optional<DirectReturn> directReturn(int mode, int tunnel) {
         return (mode & FlowAbi.MODE_DSR) == 0
                 ? Optional.empty()

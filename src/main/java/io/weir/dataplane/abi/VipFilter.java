@@ -6,8 +6,9 @@ import java.util.Collection;
 import java.util.Optional;
 
 /**
- * A filter for destination addresses that are certainly no VIP, past or present: a bit for each checksum of an address. If the
- * bit is clear, the address may be a VIP. A listener without an address clears all bits.
+ * A bit filter that lets the data path skip destinations that are not and never were a VIP. Each address hashes to one
+ * bit. A set bit rules the address out, and a clear bit means that it may be a VIP. A listener without an address
+ * clears all bits.
  */
 public final class VipFilter {
 

@@ -17,18 +17,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The mode and the reason of each attachment, for status and log: also whether the interface is down, and which other programs see
- * packets before Weir does.
+ * Tracks the mode of each attached interface and why it was chosen, for status and log. Also reports interfaces that
+ * are down, and other programs that see packets before Weir does.
  */
 final class AttachmentStatus {
 
     private static final Logger LOG = LoggerFactory.getLogger(AttachmentStatus.class);
 
-    /** The kernel takes a lock to list the programs at TC, so it is asked only this often. */
+    /** Listing TC programs takes a kernel lock, so the result is cached for this long. */
     private static final Duration REFRESH = Duration.ofSeconds(10);
 
     private static final String SEES_FIRST =
-            " sees packets first at TC, and may take them away: take it off, or attach it after weir";
+            " sees packets first at TC, and may consume them: detach it, or attach it after weir";
 
     private final TcHook tc;
     private final Map<String, Attachment> reasons = new HashMap<>();
@@ -51,7 +51,7 @@ final class AttachmentStatus {
         refresh();
     }
 
-    /** Exactly these hooks are attached; those that were unknown are ones of an earlier process. */
+    /** Synchronizes with the hooks found in the kernel. Unknown hooks were attached by an earlier process. */
     void found(Map<String, Image.Hook> hooks) {
         hooks.forEach(
                 (name, hook) -> reasons.computeIfAbsent(name, _ -> new Attachment(hook.mode(), "found attached")));
@@ -78,7 +78,7 @@ final class AttachmentStatus {
         return Set.copyOf(reasons.keySet());
     }
 
-    /** @param indices of the attached interfaces by name */
+    /** @param indices the index of each attached interface, by name */
     Map<String, Attachment> all(Map<String, Integer> indices) {
         if (System.nanoTime() - refreshedAt >= REFRESH.toNanos()) {
             readKernel(indices);
@@ -112,8 +112,7 @@ final class AttachmentStatus {
                     .map(NetworkLink::name)
                     .collect(Collectors.toSet());
         } catch (KernelException | DataplaneException failed) {
-            LOG.warn(
-                    "the state of interfaces, and who sees packets before weir, is not known: {}", failed.getMessage());
+            LOG.warn("cannot read the state and the TC programs of the interfaces: {}", failed.getMessage());
         }
     }
 }

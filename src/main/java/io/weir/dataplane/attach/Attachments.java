@@ -44,40 +44,40 @@ public final class Attachments {
 
     private final PinDirectory pins;
     private final TcHook tc;
-    private final OwnedInterfaces held;
+    private final OwnedInterfaces owned;
     private final BpfObjects objects;
     private final AttachmentStatus status;
-    private final Map<String, Asked> asked = new HashMap<>();
+    private final Map<String, Request> requests = new HashMap<>();
 
     /**
      * @param hook the requested hook
-     * @param card the card at that time
+     * @param nic the nic at that time
      */
-    private record Asked(Image.Hook hook, Card card) {}
+    private record Request(Image.Hook hook, Nic nic) {}
 
     /**
-     * The properties of a card that decide whether its driver accepts XDP.
+     * The properties of a nic that decide whether its driver accepts XDP.
      *
      * @param offloads those of {@link NetworkInterfaces#offloads}
      * @param members the members of a bond
      */
-    private record Card(int mtu, int offloads, Set<Integer> members) {
+    private record Nic(int mtu, int offloads, Set<Integer> members) {
 
-        static Card of(HostLinks host, NetworkLink link) {
-            return new Card(link.mtu(), NetworkInterfaces.offloads(link.name()), host.ports(link));
+        static Nic of(HostLinks host, NetworkLink link) {
+            return new Nic(link.mtu(), NetworkInterfaces.offloads(link.name()), host.ports(link));
         }
     }
 
-    public Attachments(PinDirectory pins, TcHook tc, OwnedInterfaces held, BpfObjects objects) {
+    public Attachments(PinDirectory pins, TcHook tc, OwnedInterfaces owned, BpfObjects objects) {
         this.pins = pins;
         this.tc = tc;
-        this.held = held;
+        this.owned = owned;
         this.objects = objects;
         this.status = new AttachmentStatus(tc);
     }
 
     /** Renames pins after their interfaces, and removes pins of deleted interfaces. */
-    private void followNames() {
+    private void followRenames() {
         pins.links().forEach((name, pin) -> {
             Optional<String> now;
             try (BpfLink link = BpfLink.open(pin)) {
@@ -89,23 +89,24 @@ public final class Attachments {
             } else if (!now.get().equals(name.interfaceName())) {
                 PinDirectory.rename(pin, pins.link(new LinkName(name.hook(), now.get())));
                 status.rename(name.interfaceName(), now.get());
-                Optional.ofNullable(asked.remove(name.interfaceName())).ifPresent(how -> asked.put(now.get(), how));
-                held.release(name.interfaceName());
+                Optional.ofNullable(requests.remove(name.interfaceName()))
+                        .ifPresent(how -> requests.put(now.get(), how));
+                owned.release(name.interfaceName());
             }
         });
     }
 
     /** Reads all attached hooks from the kernel. */
     public Map<String, Image.Hook> read() {
-        followNames();
+        followRenames();
         Map<String, Image.Hook> hooks = look(pins, tc);
-        hooks.forEach((name, hook) -> held.note(name, hook.interfaceIndex()));
+        hooks.forEach((name, hook) -> owned.note(name, hook.interfaceIndex()));
         status.found(hooks);
-        asked.keySet().retainAll(hooks.keySet());
-        if (!asked.keySet().containsAll(hooks.keySet())) {
+        requests.keySet().retainAll(hooks.keySet());
+        if (!requests.keySet().containsAll(hooks.keySet())) {
             HostLinks host = HostLinks.read();
             hooks.forEach((name, hook) -> host.named(name)
-                    .ifPresent(link -> asked.computeIfAbsent(name, _ -> new Asked(hook, Card.of(host, link)))));
+                    .ifPresent(link -> requests.computeIfAbsent(name, _ -> new Request(hook, Nic.of(host, link)))));
         }
         return hooks;
     }
@@ -134,7 +135,7 @@ public final class Attachments {
     }
 
     private Map<String, Integer> indices() {
-        return asked.entrySet().stream()
+        return requests.entrySet().stream()
                 .collect(Collectors.toMap(
                         Map.Entry::getKey, entry -> entry.getValue().hook().interfaceIndex()));
     }
@@ -193,18 +194,18 @@ public final class Attachments {
      * @throws DataplaneException if that is not possible; the former attachment stays then
      */
     public void attach(String name, Image.Hook hook) {
-        followNames();
+        followRenames();
         int index = hook.interfaceIndex();
         HostLinks host = HostLinks.read();
         NetworkLink link = link(host, name, index);
         Attachment wanted = ModeChoice.loaded(link, hook.mode(), choose(host, link, hook), objects);
         boolean isNew = mode(pins, tc, name, index).isEmpty();
-        held.take(name, index);
+        owned.take(name, index);
         try {
             attachTc(name, index, TcDirection.EGRESS);
             attachTc(name, index, TcDirection.INGRESS);
             status.put(name, changeXdp(host, link, hook.mode(), wanted));
-            asked.put(name, new Asked(hook, Card.of(host, link)));
+            requests.put(name, new Request(hook, Nic.of(host, link)));
             LOG.info("attached to {}", name);
         } catch (RuntimeException refused) {
             if (isNew) {
@@ -256,46 +257,46 @@ public final class Attachments {
                     new DataplaneException(
                             "interface " + link.name() + " cannot run "
                                     + mode.name().toLowerCase(Locale.ROOT) + " XDP: " + tc.why()
-                                    + "; set :xdp-mode :auto, which takes TC there",
+                                    + "; set :xdp-mode :auto, which falls back to TC",
                             refused.errno(),
                             refused));
         }
     }
 
     /** Throws the refusal if the settings name this mode. With {@code :auto}, the other mode is used. */
-    private static Attachment instead(XdpMode asked, Attachment other, DataplaneException refusal) {
-        if (asked != XdpMode.AUTO) {
+    private static Attachment instead(XdpMode requests, Attachment other, DataplaneException refusal) {
+        if (requests != XdpMode.AUTO) {
             throw refusal;
         }
         return other;
     }
 
     /**
-     * Attaches again where a card has changed. With a larger MTU, the driver may drop packets that do not fit into an XDP buffer,
-     * and refuses XDP only when it is attached again. A card that refused XDP may accept it now.
+     * Attaches again where a nic has changed. With a larger MTU, the driver may drop packets that do not fit into an XDP buffer,
+     * and refuses XDP only when it is attached again. A nic that refused XDP may accept it now.
      *
-     * @param leaving called with the interface's name before XDP is detached
+     * @param beforeDetach called with the interface's name before XDP is detached
      */
-    public void lookAgain(Consumer<String> leaving) {
-        followNames();
+    public void reattachChangedInterfaces(Consumer<String> beforeDetach) {
+        followRenames();
         status.refresh();
-        if (asked.isEmpty()) {
+        if (requests.isEmpty()) {
             return;
         }
         HostLinks host = HostLinks.read();
-        Map.copyOf(asked)
+        Map.copyOf(requests)
                 .forEach((name, before) -> host.named(name)
                         .filter(link -> link.index() == before.hook().interfaceIndex())
-                        .filter(link -> isOther(before.card(), Card.of(host, link), xdpMode(name, link.index())))
+                        .filter(link -> needsReattach(before.nic(), Nic.of(host, link), xdpMode(name, link.index())))
                         .ifPresent(link -> {
-                            leaving.accept(name);
+                            beforeDetach.accept(name);
                             detachXdp(name);
                             attachAgain(host, link, before.hook());
                         }));
     }
 
     /** With XDP, only the MTU matters. Without it, any change may make the driver accept it. */
-    private static boolean isOther(Card before, Card now, Optional<XdpMode> xdp) {
+    private static boolean needsReattach(Nic before, Nic now, Optional<XdpMode> xdp) {
         return xdp.isPresent() ? before.mtu() != now.mtu() : !before.equals(now);
     }
 
@@ -305,7 +306,7 @@ public final class Attachments {
             attach(link.name(), hook);
         } catch (DataplaneException refused) {
             status.put(link.name(), new Attachment(XdpMode.TC, String.valueOf(refused.getMessage())));
-            asked.put(link.name(), new Asked(hook, Card.of(host, link)));
+            requests.put(link.name(), new Request(hook, Nic.of(host, link)));
         }
     }
 
@@ -324,8 +325,8 @@ public final class Attachments {
         tc.detach(name, index, TcDirection.INGRESS);
         tc.detach(name, index, TcDirection.EGRESS);
         status.remove(name);
-        asked.remove(name);
-        held.release(name);
+        requests.remove(name);
+        owned.release(name);
     }
 
     /**
@@ -361,7 +362,7 @@ public final class Attachments {
         return Xdp.query(link.index())
                 .map(foreign -> new DataplaneException(
                         "interface " + link.name() + " already has an XDP program, number " + foreign.programId()
-                                + ", which is not ours: take it off (bpftool prog show id " + foreign.programId()
+                                + ", which is not ours: detach it (bpftool prog show id " + foreign.programId()
                                 + ", ip link set dev " + link.name()
                                 + (foreign.mode() == Xdp.Mode.GENERIC ? " xdpgeneric" : " xdp")
                                 + " off), or set :xdp-mode :tc",
@@ -385,7 +386,7 @@ public final class Attachments {
     }
 
     private void detachXdp(String name) {
-        PinDirectory.takeOff(xdpPin(name));
+        PinDirectory.detachLink(xdpPin(name));
     }
 
     private Optional<XdpMode> xdpMode(String name, int index) {

@@ -20,8 +20,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Removes a data path: hooks first, then maps, then changes of kernel settings. Works without the process that installed it, does
- * nothing if called twice, and removes only what Weir made.
+ * Removes a data path: detaches the hooks, unpins the maps and restores kernel settings. Needs no running node, is
+ * idempotent, and removes only objects that Weir created.
  */
 public final class Detach {
 
@@ -47,12 +47,12 @@ public final class Detach {
             record.requireHere(pins);
             done.addAll(new Sysctls(record).closeLocalnet(Optional.empty()));
             if (pins.exists()) {
-                pins.links().forEach((name, pin) -> done.add(take(name, pin)));
+                pins.links().forEach((name, pin) -> done.add(detachLink(name, pin)));
             }
             if (kind == TcHook.Kind.FILTER) {
-                held.present().forEach((name, index) -> takeFilters(name, index, done));
+                held.present().forEach((name, index) -> detachFilters(name, index, done));
             }
-            takeClsact(record, done);
+            removeClsact(record, done);
             done.addAll(DelayInterfaces.remove(record));
             pins.removeAll().forEach(directory -> done.add("removed " + directory));
             done.addAll(new Sysctls(record).restore());
@@ -63,7 +63,10 @@ public final class Detach {
         });
     }
 
-    /** Another data path may need the same next hops, and have no node that would keep them known again. */
+    /**
+     * Keeps the neighbour entries if there is another data path: it may need them, and may have no running node to
+     * restore them.
+     */
     private static void releaseNextHops(HostRecord record, List<String> done) {
         int released = record.others().isEmpty() ? NextHopNeighbours.releaseAll() : 0;
         if (released > 0) {
@@ -72,12 +75,12 @@ public final class Detach {
         }
     }
 
-    private static String take(LinkName name, Path pin) {
-        PinDirectory.takeOff(pin);
+    private static String detachLink(LinkName name, Path pin) {
+        PinDirectory.detachLink(pin);
         return "detached " + name.fileName();
     }
 
-    private static void takeFilters(String name, int index, List<String> done) {
+    private static void detachFilters(String name, int index, List<String> done) {
         for (TcDirection direction : TcDirection.values()) {
             TcFilter filter = TcHook.filter(index, direction);
             if (filter.query().isPresent()) {
@@ -87,7 +90,7 @@ public final class Detach {
         }
     }
 
-    private static void takeClsact(HostRecord record, List<String> done) {
+    private static void removeClsact(HostRecord record, List<String> done) {
         for (HostRecord.Entry note : record.entries(HostRecord.CLSACT)) {
             NetworkInterfaces.index(note.subject()).ifPresent(index -> {
                 boolean bare = Stream.of(TcDirection.values()).allMatch(side -> TcFilter.hasNone(index, side));

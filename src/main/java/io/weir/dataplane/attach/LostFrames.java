@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts frames that XDP redirected and a card refused, and stops redirecting to that card. Runs only with the node; without it,
- * redirects depend on what the cards' drivers reported before.
+ * Counts redirected XDP frames that a NIC refused, and stops redirecting to that NIC. This works only while the node
+ * runs. Otherwise redirects rely on the features that the drivers reported earlier.
  */
 public final class LostFrames implements AutoCloseable {
 
@@ -28,7 +28,7 @@ public final class LostFrames implements AutoCloseable {
 
     private LostFrames() {}
 
-    /** @param maps of the data path, by name */
+    /** @param maps looks up a map of the data path by name */
     public static LostFrames watch(Function<String, BpfMap> maps) {
         LostFrames lost = new LostFrames();
         byte[] elf = ObjectFiles.read(ObjectFiles.SHIPPED, OBJECT);
@@ -43,7 +43,7 @@ public final class LostFrames implements AutoCloseable {
             lost.attach(object, "weir_refused", "xdp_redirect_err");
         } catch (KernelException refused) {
             lost.close();
-            LOG.warn("frames that a card does not take from XDP are not counted: {}", refused.getMessage());
+            LOG.warn("cannot count the XDP frames that interfaces refuse: {}", refused.getMessage());
         }
         return lost;
     }

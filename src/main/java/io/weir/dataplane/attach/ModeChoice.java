@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Chooses how the data path is attached to an interface: XDP in the driver if there is a card, because it is the fastest.
- * Otherwise TC, which sees the same packets as generic XDP with more information.
+ * Chooses how to attach the data path to an interface. A physical NIC gets native XDP, which is the fastest. Other
+ * interfaces get TC, which sees the same packets as generic XDP but has more metadata.
  */
 public final class ModeChoice {
 
@@ -31,10 +31,10 @@ public final class ModeChoice {
     private ModeChoice() {}
 
     /**
-     * @param wanted what the settings ask for
-     * @param hasMembers whether a bond has members; XDP on an empty bond would keep out cards without XDP
-     * @return the mode with its reason; the driver may still refuse {@code NATIVE}
-     * @throws DataplaneException if nothing can be attached there
+     * @param wanted the configured mode
+     * @param hasMembers whether a bond has members; XDP on an empty bond would prevent NICs without XDP from joining
+     * @return the mode and why it was chosen; the driver may still refuse {@code NATIVE}
+     * @throws DataplaneException if the interface does not carry Ethernet frames
      */
     public static Attachment of(NetworkLink link, XdpMode wanted, boolean hasMembers) {
         if (!carriesEthernet(link)) {
@@ -66,7 +66,7 @@ public final class ModeChoice {
                 || link.hardwareType() == NetworkInterfaces.ARPHRD_LOOPBACK;
     }
 
-    /** The program for this mode: only a card's driver passes packets exactly as they arrive on the wire. */
+    /** Chooses the XDP program. Only a physical NIC's driver passes packets exactly as they were on the wire. */
     static String program(NetworkLink link, XdpMode mode) {
         if (mode == XdpMode.GENERIC) {
             return BpfObjects.XDP_GENERIC;
@@ -76,7 +76,7 @@ public final class ModeChoice {
         return isWire ? BpfObjects.XDP : BpfObjects.XDP_LOCAL;
     }
 
-    /** The XDP programs that these interfaces get, as far as this host has them. */
+    /** Lists the XDP programs needed for these interfaces. Ignores interfaces that do not exist. */
     public static List<String> programs(Set<String> interfaces, XdpMode wanted) {
         HostLinks host = HostLinks.read();
         return interfaces.stream()
@@ -89,18 +89,18 @@ public final class ModeChoice {
                 .toList();
     }
 
-    /** TC, because the driver refused XDP. */
+    /** Returns the fallback to TC after a driver refused XDP. */
     static Attachment refused(Optional<String> driver, String refusal) {
         return new Attachment(
                 XdpMode.TC, "the driver" + driver.map(name -> " " + name).orElse("") + " refused XDP: " + refusal);
     }
 
     /**
-     * Loads the program of the chosen mode before a driver sees it, so that the two refusals are told apart.
+     * Loads the program before it is attached, so that a verifier error is not blamed on the driver.
      *
-     * @param wanted what the settings ask for
-     * @return the chosen mode; with {@code :auto}, TC if the kernel refuses the program
-     * @throws DataplaneException if it refuses that of a mode that the settings name
+     * @param wanted the configured mode
+     * @return the chosen mode, or TC if the kernel refuses the program and the configured mode is {@code :auto}
+     * @throws DataplaneException if the kernel refuses the program of an explicitly configured mode
      */
     public static Attachment loaded(NetworkLink link, XdpMode wanted, Attachment chosen, BpfObjects objects) {
         if (chosen.mode() == XdpMode.TC) {
@@ -121,7 +121,7 @@ public final class ModeChoice {
                 throw new DataplaneException(
                         "interface " + link.name() + " cannot run "
                                 + wanted.name().toLowerCase(Locale.ROOT) + " XDP: " + why
-                                + "; set :xdp-mode :auto, which takes TC there",
+                                + "; set :xdp-mode :auto, which falls back to TC",
                         refused.errno(),
                         refused);
             }

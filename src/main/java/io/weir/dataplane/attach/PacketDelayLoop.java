@@ -18,14 +18,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A slow pair of interfaces through which packets go round, because a program can keep none. It belongs to the data path: it stays
- * when the process ends, and {@code weir detach} removes it.
+ * A rate-limited veth pair that delays packets by looping them, because a BPF program cannot queue packets. The pair
+ * outlives the process, and {@code weir detach} removes it.
  */
 public final class PacketDelayLoop {
 
     private static final Logger LOG = LoggerFactory.getLogger(PacketDelayLoop.class);
 
-    /** What goes round. */
+    /** The kind of packets in the loop. */
     public enum Use {
         /**
          * Fragments that wait for the first one, and segments that wait for a PROXY header, see {@code
@@ -41,18 +41,18 @@ public final class PacketDelayLoop {
                 DelayInterfaces.TICK,
                 20,
                 BpfObjects.TICK,
-                "clients that say nothing get no target from a proxy with SNI routes");
+                "clients that send no data get no target from a proxy with SNI routes");
 
         private final DelayInterfaces interfaces;
         private final int roundsPerSecond;
         private final String program;
-        private final String without;
+        private final String consequenceOfFailure;
 
-        Use(DelayInterfaces interfaces, int roundsPerSecond, String program, String without) {
+        Use(DelayInterfaces interfaces, int roundsPerSecond, String program, String consequenceOfFailure) {
             this.interfaces = interfaces;
             this.roundsPerSecond = roundsPerSecond;
             this.program = program;
-            this.without = without;
+            this.consequenceOfFailure = consequenceOfFailure;
         }
     }
 
@@ -60,17 +60,16 @@ public final class PacketDelayLoop {
     private final HostRecord record;
     private final BpfObjects objects;
 
-    /** The interface by which packets begin to wait; 0 if there is none. */
+    /** The index of the interface that packets are sent to for a delay, or 0 if there is none. */
     private int first;
 
-    /** @param objects the loaded data path */
     public PacketDelayLoop(Use use, HostRecord record, BpfObjects objects) {
         this.use = use;
         this.record = record;
         this.objects = objects;
     }
 
-    /** Makes the interfaces again if somebody has removed them. */
+    /** Recreates the interfaces if they were deleted. */
     public void repair() {
         if (first != 0 && NetworkInterfaces.name(first).isEmpty()) {
             open();
@@ -83,18 +82,21 @@ public final class PacketDelayLoop {
             RateLimitedVeth pair = use.interfaces.open(record, use.roundsPerSecond);
             TcFilter.createClsact(pair.second());
             TcHook.filter(pair.second(), TcDirection.INGRESS).attach(objects.program(use.program));
-            announce(pair.first());
+            publish(pair.first());
         } catch (KernelException refused) {
-            announce(0);
-            LOG.warn("{}: {}", use.without, KernelErrors.translate(refused).getMessage());
+            publish(0);
+            LOG.warn(
+                    "{}: {}",
+                    use.consequenceOfFailure,
+                    KernelErrors.translate(refused).getMessage());
         }
     }
 
-    /** Tells the data path of the interface. For fragments, also sets the number of those that wait to 0. */
-    private void announce(int interfaceIndex) {
+    /** Writes the interface index to the data path. For fragments, also resets the count of waiting packets. */
+    private void publish(int interfaceIndex) {
         first = interfaceIndex;
         if (use == Use.TICK) {
-            DelayedBinding.tickBy(objects, interfaceIndex);
+            DelayedBinding.writeTickInterface(objects, interfaceIndex);
             return;
         }
         try (Arena arena = Arena.ofConfined()) {

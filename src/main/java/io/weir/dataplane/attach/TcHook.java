@@ -30,14 +30,14 @@ public final class TcHook {
 
     private final PinDirectory pins;
     private final HostRecord record;
-    private final OwnedInterfaces held;
+    private final OwnedInterfaces owned;
     private final Kind kind;
 
     /** How programs are attached. */
     public enum Kind {
         /** TCX links, pinned. */
         LINK,
-        /** Filters on clsact, held by the interface itself. */
+        /** Filters on clsact, owned by the interface itself. */
         FILTER;
 
         /** The kind that the running kernel supports. TCX exists since 6.6. */
@@ -49,13 +49,13 @@ public final class TcHook {
     public TcHook(PinDirectory pins, HostRecord record, Kind kind) {
         this.pins = pins;
         this.record = record;
-        this.held = new OwnedInterfaces(record);
+        this.owned = new OwnedInterfaces(record);
         this.kind = kind;
     }
 
     /** Interfaces that may have Weir's program without a pin. */
     Set<String> unpinned() {
-        return kind == Kind.FILTER ? held.present().keySet() : Set.of();
+        return kind == Kind.FILTER ? owned.present().keySet() : Set.of();
     }
 
     static TcFilter filter(int interfaceIndex, TcDirection direction) {
@@ -72,7 +72,7 @@ public final class TcHook {
         return kind == Kind.FILTER && filter(index, direction).query().isPresent();
     }
 
-    /** Programs that run before Weir's and may take packets. */
+    /** Lists the programs that run before Weir's and may consume packets. */
     List<String> ahead(String name, int index, TcDirection direction) {
         if (kind == Kind.FILTER) {
             return filter(index, direction).ahead();
@@ -92,26 +92,26 @@ public final class TcHook {
         if (isAttached(name, index, direction)) {
             replace(pin, index, direction, program);
         } else if (kind == Kind.FILTER) {
-            PinDirectory.takeOff(pin);
+            PinDirectory.detachLink(pin);
             attachFilter(name, index, direction, program);
         } else {
-            PinDirectory.takeOff(pin);
+            PinDirectory.detachLink(pin);
             try (BpfLink link = BpfLink.tcx(program, index, direction)) {
                 link.pin(pin);
             }
         }
         if (kind == Kind.FILTER) {
-            pins.markFilters(true); // also after a replacement: earlier versions made no mark
+            pins.markFilters(true); // also after a replacement, because earlier versions did not create the marker
         }
     }
 
     void detach(String name, int index, TcDirection direction) {
-        PinDirectory.takeOff(pin(name, direction));
+        PinDirectory.detachLink(pin(name, direction));
         if (kind == Kind.FILTER) {
             if (index > 0) {
                 filter(index, direction).detach();
             }
-            pins.markFilters(held.present().values().stream()
+            pins.markFilters(owned.present().values().stream()
                     .anyMatch(
                             other -> filter(other, TcDirection.INGRESS).query().isPresent()));
         }

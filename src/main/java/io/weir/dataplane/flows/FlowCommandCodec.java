@@ -18,10 +18,12 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.IntFunction;
 
-/** Writes orders about flows of peers, and reads records in the form for peers. */
+/** Converts between replicated flows and the data path's commands and records. */
 public final class FlowCommandCodec {
 
-    /** Jiffies: the data path reckons with differences of 32-bit numbers, which are right only below 2^31. */
+    /**
+     * The largest age, in jiffies. The data path compares 32-bit times, which works only for differences below 2^31.
+     */
     private static final long LONGEST = 1L << 30;
 
     private final Jiffies jiffies;
@@ -32,59 +34,58 @@ public final class FlowCommandCodec {
         this.proxies = proxies;
     }
 
-    /** The ends of a flow, by which the data path finds it. */
-    public static void writeEnds(byte[] order, Flow.Peer client, Flow.Peer vip, Flow.Peer target, int protocol) {
-        writeAddress(order, FlowCommandAbi.FlowOrder.CLIENT, client.address());
-        writeAddress(order, FlowCommandAbi.FlowOrder.VIP, vip.address());
-        writeAddress(order, FlowCommandAbi.FlowOrder.TARGET, target.address());
-        FlowCommandAbi.FlowOrder.CLIENT_PORT.set(order, client.port());
-        FlowCommandAbi.FlowOrder.VIP_PORT.set(order, vip.port());
-        FlowCommandAbi.FlowOrder.TARGET_PORT.set(order, target.port());
-        FlowCommandAbi.FlowOrder.PROTOCOL.set(order, protocol);
+    /** Writes the endpoints and the protocol, which identify the flow. */
+    public static void writeEnds(byte[] command, Flow.Peer client, Flow.Peer vip, Flow.Peer target, int protocol) {
+        writeAddress(command, FlowCommandAbi.FlowOrder.CLIENT, client.address());
+        writeAddress(command, FlowCommandAbi.FlowOrder.VIP, vip.address());
+        writeAddress(command, FlowCommandAbi.FlowOrder.TARGET, target.address());
+        FlowCommandAbi.FlowOrder.CLIENT_PORT.set(command, client.port());
+        FlowCommandAbi.FlowOrder.VIP_PORT.set(command, vip.port());
+        FlowCommandAbi.FlowOrder.TARGET_PORT.set(command, target.port());
+        FlowCommandAbi.FlowOrder.PROTOCOL.set(command, protocol);
         FlowCommandAbi.FlowOrder.FAMILY.set(
-                order, Addresses.number(client.address().family()));
+                command, Addresses.number(client.address().family()));
     }
 
-    /** An order is zero at first, so an IPv4 address needs one word of the four. */
-    private static void writeAddress(byte[] order, Field field, IpAddress address) {
+    /** A new command is zeroed, so an IPv4 address needs only the first of the four words. */
+    private static void writeAddress(byte[] command, Field field, IpAddress address) {
         if (address.family() == IpAddress.Family.V4) {
-            field.set(order, address.low());
+            field.set(command, address.low());
         } else {
-            System.arraycopy(address.bytes(), 0, order, field.offset(), field.size());
+            System.arraycopy(address.bytes(), 0, command, field.offset(), field.size());
         }
     }
 
-    void write(byte[] order, int work, int owner, FlowRecord flow, SourceTable sources) {
+    void write(byte[] command, int work, int owner, FlowRecord flow, SourceTable sources) {
         Flow.Peer target = new Flow.Peer(flow.target().address(), flow.target().port());
-        writeEnds(order, flow.client(), flow.vip(), target, flow.protocol().number());
-        FlowCommandAbi.FlowOrder.AGE.set(order, ticks(flow.age()));
-        FlowCommandAbi.FlowOrder.IDLE.set(order, ticks(flow.idle()));
-        FlowCommandAbi.FlowOrder.OWNER.set(order, owner);
-        FlowCommandAbi.FlowOrder.proxy(order, proxies.number(flow.proxy()));
-        FlowCommandAbi.FlowOrder.WORK.set(order, work);
-        FlowCommandAbi.FlowOrder.FLAGS.set(order, flow.closeFlags().bits());
+        writeEnds(command, flow.client(), flow.vip(), target, flow.protocol().number());
+        FlowCommandAbi.FlowOrder.AGE.set(command, ticks(flow.age()));
+        FlowCommandAbi.FlowOrder.IDLE.set(command, ticks(flow.idle()));
+        FlowCommandAbi.FlowOrder.OWNER.set(command, owner);
+        FlowCommandAbi.FlowOrder.proxy(command, proxies.number(flow.proxy()));
+        FlowCommandAbi.FlowOrder.WORK.set(command, work);
+        FlowCommandAbi.FlowOrder.FLAGS.set(command, flow.closeFlags().bits());
         if (flow.splice().isPresent()) {
             Flow.Splice splice = flow.splice().get();
-            FlowCommandAbi.FlowOrder.ACKNOWLEDGMENT.set(order, Integer.toUnsignedLong(splice.offset()));
-            FlowCommandAbi.FlowOrder.SCALES.set(order, splice.scales());
+            FlowCommandAbi.FlowOrder.ACKNOWLEDGMENT.set(command, Integer.toUnsignedLong(splice.offset()));
+            FlowCommandAbi.FlowOrder.SCALES.set(command, splice.scales());
         }
         if (flow.directReturn().isPresent()) {
-            FlowCommandAbi.FlowOrder.MODE.set(order, FlowAbi.MODE_DSR);
+            FlowCommandAbi.FlowOrder.MODE.set(command, FlowAbi.MODE_DSR);
             FlowCommandAbi.FlowOrder.TUNNEL.set(
-                    order, Tunnel.of(flow.directReturn().get(), target.address()));
-            FlowCommandAbi.FlowOrder.SOURCE.set(order, FlowAbi.SOURCE_VIP); // see dsr_begin()
+                    command, Tunnel.of(flow.directReturn().get(), target.address()));
+            FlowCommandAbi.FlowOrder.SOURCE.set(command, FlowAbi.SOURCE_VIP); // see dsr_begin()
         }
         if (flow.source().isPresent()) {
             Flow.Peer source = flow.source().get().peer();
             boolean isVip = source.address().equals(flow.vip().address());
-            FlowCommandAbi.FlowOrder.MODE.set(order, FlowAbi.MODE_FULL_NAT);
-            FlowCommandAbi.FlowOrder.SOURCE.set(order, isVip ? FlowAbi.SOURCE_VIP : sources.number(source.address()));
-            FlowCommandAbi.FlowOrder.SOURCE_PORT.set(order, source.port());
+            FlowCommandAbi.FlowOrder.MODE.set(command, FlowAbi.MODE_FULL_NAT);
+            FlowCommandAbi.FlowOrder.SOURCE.set(command, isVip ? FlowAbi.SOURCE_VIP : sources.number(source.address()));
+            FlowCommandAbi.FlowOrder.SOURCE_PORT.set(command, source.port());
         }
     }
 
-    /** Whether this node has no such proxy. */
-    boolean isStrange(FlowRecord flow) {
+    boolean hasUnknownProxy(FlowRecord flow) {
         return proxies.number(flow.proxy()) == ProxyNames.UNKNOWN;
     }
 
@@ -93,10 +94,10 @@ public final class FlowCommandCodec {
     }
 
     /**
-     * The flow of a record.
+     * Converts a record of the flow table.
      *
-     * @param now jiffies
-     * @param sources the source addresses by their numbers
+     * @param now the current time in jiffies
+     * @param sources looks up a source address by its number
      */
     FlowRecord flow(StoredFlow stored, long now, IntFunction<IpAddress> sources) {
         Flow.Peer target = stored.target();

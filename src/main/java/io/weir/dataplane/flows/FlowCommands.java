@@ -15,41 +15,41 @@ import java.util.function.BiConsumer;
 import java.util.function.ObjIntConsumer;
 
 /**
- * Gives the data path orders about single flows, and returns the result of each. Only the kernel knows which flows
- * there are at that moment. Any thread may do so; the orders of two threads do not mix.
+ * Sends commands for single flows to the data path and returns their results. Flows are changed this way because only
+ * the kernel has a current view of the table. Thread-safe.
  */
 public final class FlowCommands implements AutoCloseable {
 
     private final BpfProgram program;
     private final BpfMap state;
-    private final MappedArray orders;
+    private final MappedArray commands;
 
-    /** @param objects closed after this */
+    /** @param objects the loaded programs, which must outlive this object */
     public FlowCommands(BpfObjects objects) {
         this.program = objects.program(BpfObjects.ORDER);
         this.state = objects.map(MapShape.SHADOW_STATE);
-        this.orders = objects.map(MapShape.FLOW_ORDERS).map();
+        this.commands = objects.map(MapShape.FLOW_ORDERS).map();
     }
 
     /**
-     * A batch of orders, for one thread.
+     * Starts a batch of commands, for use by one thread.
      *
-     * @param fill writes the order about a subject into zeroed bytes, just before it is given
-     * @param results gets enum order_result
-     * @param <T> the caller's subject of an order
+     * @param fill writes a subject's command into a zeroed array, just before it is sent
+     * @param results receives each subject with its {@code enum order_result}
+     * @param <T> the type that the caller builds commands from
      */
     public <T> Batch<T> batch(BiConsumer<T, byte[]> fill, ObjIntConsumer<T> results) {
         return new Batch<>(fill, results);
     }
 
-    /** Gives an order about each subject, and ignores the results. */
+    /** Sends one command for each subject, and ignores the results. */
     public <T> void runAll(List<T> subjects, BiConsumer<T, byte[]> fill) {
         Batch<T> batch = batch(fill, (_, _) -> {});
         subjects.forEach(batch::add);
         batch.run();
     }
 
-    /** The programs' clock. */
+    /** Returns the BPF clock, in jiffies. */
     public long now() {
         run(new byte[0]);
         try (Arena arena = Arena.ofConfined()) {
@@ -57,19 +57,19 @@ public final class FlowCommands implements AutoCloseable {
         }
     }
 
-    /** @param given orders that follow each other; the data path's answers replace them */
+    /** @param given consecutive commands, which are overwritten with the data path's responses */
     private synchronized void run(byte[] given) {
-        int count = given.length / orders.stride();
-        MemorySegment memory = orders.values(count);
+        int count = given.length / commands.stride();
+        MemorySegment memory = commands.values(count);
         MemorySegment.copy(given, 0, memory, ValueLayout.JAVA_BYTE, 0, given.length);
-        if (count < orders.entries()) {
-            FlowCommandAbi.FlowOrder.WORK.set(orders.value(count), FlowCommandAbi.ORDER_NOTHING);
+        if (count < commands.entries()) {
+            FlowCommandAbi.FlowOrder.WORK.set(commands.value(count), FlowCommandAbi.ORDER_NOTHING);
         }
         program.run(BpfObjects.RUN);
         MemorySegment.copy(memory, ValueLayout.JAVA_BYTE, 0, given, 0, given.length);
     }
 
-    /** Orders that are given many at a time. */
+    /** Collects commands, and sends them whenever the command map is full. */
     public final class Batch<T> {
         private final BiConsumer<T, byte[]> fill;
         private final ObjIntConsumer<T> results;
@@ -82,22 +82,22 @@ public final class FlowCommands implements AutoCloseable {
 
         public void add(T subject) {
             subjects.add(subject);
-            if (subjects.size() == orders.entries()) {
+            if (subjects.size() == commands.entries()) {
                 run();
             }
         }
 
-        /** Gives the orders that are left. */
+        /** Sends the remaining commands. */
         public void run() {
             if (subjects.isEmpty()) {
                 return;
             }
-            int stride = orders.stride();
+            int stride = commands.stride();
             byte[] all = new byte[subjects.size() * stride];
             for (int i = 0; i < subjects.size(); i++) {
-                byte[] order = new byte[stride];
-                fill.accept(subjects.get(i), order);
-                System.arraycopy(order, 0, all, i * stride, stride);
+                byte[] command = new byte[stride];
+                fill.accept(subjects.get(i), command);
+                System.arraycopy(command, 0, all, i * stride, stride);
             }
             FlowCommands.this.run(all);
             for (int i = 0; i < subjects.size(); i++) {
@@ -109,6 +109,6 @@ public final class FlowCommands implements AutoCloseable {
 
     @Override
     public void close() {
-        orders.close();
+        commands.close();
     }
 }

@@ -7,22 +7,22 @@ import java.util.List;
 /** Ends flows by order, so that user space never writes to the flow table, and no end is counted twice. */
 public final class FlowDeletion {
 
-    private final FlowCommands orders;
+    private final FlowCommands commands;
 
-    public FlowDeletion(FlowCommands orders) {
-        this.orders = orders;
+    public FlowDeletion(FlowCommands commands) {
+        this.commands = commands;
     }
 
     /** Returns when they have ended. */
     public void end(List<Flow> flows) {
-        orders.runAll(flows, (flow, order) -> {
+        commands.runAll(flows, (flow, command) -> {
             FlowCommandCodec.writeEnds(
-                    order,
+                    command,
                     flow.client(),
                     flow.vip(),
                     flow.target(),
                     flow.protocol().number());
-            FlowCommandAbi.FlowOrder.WORK.set(order, FlowCommandAbi.ORDER_END);
+            FlowCommandAbi.FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_END);
         });
     }
 }

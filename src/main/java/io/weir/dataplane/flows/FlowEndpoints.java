@@ -12,7 +12,7 @@ import java.lang.foreign.MemorySegment;
 import java.time.Instant;
 import java.util.Optional;
 
-/** A {@code struct flow_ends}, valid as long as its memory. */
+/** A view of a {@code struct flow_ends}, valid only as long as the underlying memory. */
 record FlowEndpoints(MemorySegment struct) {
 
     IpAddress.Family family() {
@@ -49,12 +49,12 @@ record FlowEndpoints(MemorySegment struct) {
         return new Flow.Peer(Addresses.read(struct, address, family), port.getInt(struct));
     }
 
-    /** The reason in a field of the struct that begins with these ends. */
+    /** Reads a reason from a field of the enclosing struct. */
     Optional<Reason> reason(Field field) {
         return Optional.of(Reason.values()[field.getInt(struct)]).filter(reason -> reason != Reason.NONE);
     }
 
-    /** The time in a field of that struct, which has it by the monotonic clock. */
+    /** Reads a monotonic timestamp from a field of the enclosing struct. */
     Instant time(Field field) {
         return Instant.now().plusNanos(field.get(struct) - System.nanoTime());
     }

@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** Finds single records of the flow table by their ends. For one thread. */
+/** Finds a record in the flow table by its client and VIP. Not thread-safe. */
 public final class FlowLookup {
 
     private final BpfMap table;
@@ -25,7 +25,7 @@ public final class FlowLookup {
     private final MemorySegment bucket;
     private final StoredFlow record = new StoredFlow();
 
-    /** @param arena closed after this */
+    /** @param arena holds the buffers, and must outlive this object */
     public FlowLookup(Function<String, BpfMap> maps, Arena arena) {
         this.table = maps.apply(MapShape.FLOWS);
         this.key = arena.allocate(ValueLayout.JAVA_INT);
@@ -35,7 +35,7 @@ public final class FlowLookup {
                 new FlowBuckets(NodeAbi.Settings.BUCKETS.getInt(settings), NodeAbi.Settings.TABLE_KEY.get(settings));
     }
 
-    /** The first wanted record between a client and a VIP. It is valid until the next call. */
+    /** Returns the first record of this client and VIP that matches the filter. It is valid until the next call. */
     public Optional<StoredFlow> find(Flow.Peer client, Flow.Peer vip, Protocol protocol, Predicate<StoredFlow> wanted) {
         int first = places.bucket(client, protocol.number());
         for (int next = 0; next < Sizes.NEIGHBOURS; next++) {
@@ -56,7 +56,7 @@ public final class FlowLookup {
         return Optional.empty();
     }
 
-    /** The port comes first, because it rules out the bucket's other records without making an object. */
+    /** Compares the port first, because that rules out most records without allocating an object. */
     private boolean recordMatches(Flow.Peer client, Flow.Peer vip, Protocol protocol) {
         return record.clientPort() == client.port()
                 && record.protocol() == protocol.number()

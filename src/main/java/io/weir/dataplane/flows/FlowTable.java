@@ -31,7 +31,7 @@ import java.util.function.Predicate;
 /** Reads the flow table. */
 public final class FlowTable {
 
-    /** Buckets that are read at once: a megabyte. */
+    /** The number of buckets that are read at once, which is one megabyte. */
     private static final int SLICE = 512;
 
     private final Function<String, BpfMap> maps;
@@ -40,9 +40,9 @@ public final class FlowTable {
     private final Optional<BpfMap> marks;
 
     /**
-     * @param maps the maps by name; the caller closes them
-     * @param settings tells whether totals are kept; reading them costs one more lookup for each flow
-     * @param marks of SNI routes; a data path that never had such a route has none
+     * @param maps looks up a map by name; the caller closes the maps
+     * @param settings shows whether totals are enabled; reading them costs one more lookup for each flow
+     * @param marks the map {@code route_marks}, which exists only if the data path has had an SNI route
      */
     public FlowTable(Function<String, BpfMap> maps, SettingsTable settings, Optional<BpfMap> marks) {
         this.maps = maps;
@@ -51,7 +51,7 @@ public final class FlowTable {
         this.marks = marks;
     }
 
-    /** At most {@code limit} of the wanted flows, in no order. */
+    /** Returns at most {@code limit} flows that match the filter, in no particular order. */
     public List<Flow> read(Predicate<Flow> wanted, int limit) {
         List<Flow> flows = new ArrayList<>();
         walk(tracked -> {
@@ -63,10 +63,10 @@ public final class FlowTable {
         return flows;
     }
 
-    /** @param visitor returns whether to go on */
+    /** @param visitor returns false to stop */
     public void walk(Predicate<TrackedFlow> visitor) {
         try (Reader reader = new Reader()) {
-            Function<TrackedFlow, Boolean> visit = visitor::test; // made once, see Reader.read()
+            Function<TrackedFlow, Boolean> visit = visitor::test; // allocated once, see Reader.read()
             walkRecords(
                     maps.apply(MapShape.FLOWS),
                     stored -> reader.read(stored).map(visit).orElse(true));
@@ -74,9 +74,9 @@ public final class FlowTable {
     }
 
     /**
-     * Visits all records of a table, also those that are not confirmed, and peers'.
+     * Visits all records of a table, including half-open flows and shadows.
      *
-     * @param visitor returns whether to go on
+     * @param visitor returns false to stop
      */
     public static void walkRecords(BpfMap table, Predicate<StoredFlow> visitor) {
         StoredFlow record = new StoredFlow();
@@ -109,7 +109,7 @@ public final class FlowTable {
         return oldest;
     }
 
-    /** A walk over the buckets that can pause. */
+    /** Starts a resumable scan of the buckets. */
     static MapSlices slices(BpfMap table) {
         return table.slices(SLICE);
     }
@@ -119,7 +119,7 @@ public final class FlowTable {
         List<TrackedFlow> found = new ArrayList<>();
         try (Reader reader = new Reader()) {
             FlowLookup lookup = new FlowLookup(maps, reader.arena);
-            Function<StoredFlow, Optional<TrackedFlow>> read = reader::read; // made once, see Reader.read()
+            Function<StoredFlow, Optional<TrackedFlow>> read = reader::read; // allocated once, see Reader.read()
             Consumer<TrackedFlow> add = found::add;
             for (Cursor at : positions) {
                 lookup.find(
@@ -134,7 +134,7 @@ public final class FlowTable {
         return found;
     }
 
-    /** Turns records into flows. Ages are relative to the time when it was made. */
+    /** Converts records to flows. Ages are relative to the creation of the reader. */
     private final class Reader implements AutoCloseable {
         private final Arena arena = Arena.ofConfined();
         private final Optional<FlowTotals> totals =
@@ -151,7 +151,7 @@ public final class FlowTable {
                 return Optional.empty();
             }
             boolean isOpen = stored.isOpen();
-            // No lambda here: without the second compiler, making one that captures calls into the JVM.
+            // No lambdas here: without the C2 compiler, creating a capturing lambda is a slow call into the JVM.
             Flow flow = new Flow(
                     stored.client(),
                     stored.vip(),

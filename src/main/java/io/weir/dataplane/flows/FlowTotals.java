@@ -9,7 +9,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.Optional;
 
-/** Reads packets and bytes of flows, which are kept by the flows' places in their table. For one thread. */
+/** Reads the packet and byte counts of flows, which are keyed by the flow's position in the table. Not thread-safe. */
 public final class FlowTotals {
 
     private static final int RECENT_BYTES_BITS = 22;
@@ -18,7 +18,7 @@ public final class FlowTotals {
     private final MemorySegment key;
     private final MemorySegment counted;
 
-    /** @param arena closed after this */
+    /** @param arena holds the buffers, and must outlive this object */
     public FlowTotals(BpfMap totals, Arena arena) {
         this.totals = totals;
         this.key = arena.allocate(ValueLayout.JAVA_INT);
@@ -30,7 +30,7 @@ public final class FlowTotals {
         return of(flow, flow.state().isConfirmed() ? flow.get(FlowAbi.Flow.RECENT_TOTALS) : 0);
     }
 
-    /** @param recent what the record has counted itself, in the form that {@code flow/totals.h} describes */
+    /** @param recent the counts that are still in the flow record, in the format of {@code bpf/flow/totals.h} */
     public Optional<Flow.Totals> of(StoredFlow flow, long recent) {
         key.set(ValueLayout.JAVA_INT, 0, flow.place());
         if (!totals.lookup(key, counted)) {

@@ -9,16 +9,17 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * The number of half-open flows of each target. They do not count as active, but may last as long: an unanswered datagram
- * waits for the UDP timeout, and a guest for that of established flows. The data path counts those of a target. Those of one
- * proxy take a walk over the table, at most once a second. Walks over a large table are further apart, because the engine
- * waits for them. For one thread.
+ * Counts the half-open flows of each target. They are not counted as active, but can last as long: an unanswered UDP
+ * flow has the UDP timeout, and a guest has the timeout of established flows.
+ *
+ * <p>The data path keeps a count for each target. Counting by proxy needs a table scan, which runs at most once a
+ * second, and less often for a large table because it blocks the engine. Not thread-safe.
  */
 public final class HalfOpenTargets {
 
     private static final long FRESH_NANOS = 1_000_000_000L;
 
-    /** The pause after a walk is at least so many times as long as the walk. */
+    /** The minimum pause after a scan, as a multiple of the scan's duration. */
     private static final int PAUSE = 10;
 
     private final BpfMap table;
@@ -47,7 +48,10 @@ public final class HalfOpenTargets {
         return counters.halfOpen(target);
     }
 
-    /** The same for one proxy, at most a second old. Between two walks that are further apart, those of all proxies count. */
+    /**
+     * The number for one proxy and target, at most a second old. While the next scan is delayed, returns the target's
+     * total for all proxies.
+     */
     public long on(int proxy, int target) {
         if (on(target) == 0) {
             return 0;

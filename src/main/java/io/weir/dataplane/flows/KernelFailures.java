@@ -29,15 +29,15 @@ import java.util.function.Predicate;
 /** Reads the failed connections of {@code bpf/flow/failure.h}. */
 public final class KernelFailures implements FailureSource, AutoCloseable {
 
-    /** A client has sent its SYN again by then. */
-    private static final Duration PATIENCE = Duration.ofMillis(1500);
+    /** A handshake older than this is reported as pending, because the client has retransmitted its SYN by then. */
+    private static final Duration PENDING_AFTER = Duration.ofMillis(1500);
 
     private final Function<String, BpfMap> maps;
     private final Jiffies jiffies;
     private final IndexLookup names;
     private final RingBuffer ring;
 
-    /** @param maps the maps by name; the caller closes them after this */
+    /** @param maps looks up a map by name; the maps must outlive this object */
     public KernelFailures(Function<String, BpfMap> maps, Jiffies jiffies, IndexLookup names) {
         this.maps = maps;
         this.jiffies = jiffies;
@@ -77,7 +77,7 @@ public final class KernelFailures implements FailureSource, AutoCloseable {
             if (isWaiting(stored)) {
                 Duration age = jiffies.since(stored.get(FlowAbi.Flow.CREATED), now);
                 Optional.of(pending(stored, age))
-                        .filter(_ -> age.compareTo(PATIENCE) > 0)
+                        .filter(_ -> age.compareTo(PENDING_AFTER) > 0)
                         .filter(wanted)
                         .ifPresent(found::add);
             }
@@ -86,7 +86,7 @@ public final class KernelFailures implements FailureSource, AutoCloseable {
         return found;
     }
 
-    /** The same handshakes that expiry will count, see {@code has_failed()}. */
+    /** Matches the handshakes that expiry will count as failed, see {@code has_failed()} in the BPF code. */
     private static boolean isWaiting(StoredFlow stored) {
         return (stored.state() == FlowState.SYN_SENT || stored.state() == FlowState.SYN_RECEIVED)
                 && ((stored.get(FlowAbi.Flow.ANSWERED) & FlowAbi.ANSWERED_UNPROVEN) == 0

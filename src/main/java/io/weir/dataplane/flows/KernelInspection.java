@@ -31,21 +31,21 @@ import java.util.OptionalInt;
 import java.util.logging.Filter;
 import java.util.stream.IntStream;
 
-/** Asks {@code weir_explain} of {@code bpf/explain.h}, and starts traces. */
+/** Runs the program {@code weir_explain} of {@code bpf/explain.h}, and starts traces. */
 public final class KernelInspection implements Inspection, AutoCloseable {
 
     private static final int LOOPBACK = 1;
 
     private final BpfObjects objects;
-    private final FlowCommands orders;
+    private final FlowCommands commands;
     private final Jiffies jiffies;
     private final IndexLookup names;
     private Optional<KernelTrace> trace = Optional.empty();
 
-    /** @param objects closed after this, as are the orders */
-    public KernelInspection(BpfObjects objects, FlowCommands orders, Jiffies jiffies, IndexLookup names) {
+    /** The objects and the commands must outlive this object. */
+    public KernelInspection(BpfObjects objects, FlowCommands commands, Jiffies jiffies, IndexLookup names) {
         this.objects = objects;
-        this.orders = orders;
+        this.commands = commands;
         this.jiffies = jiffies;
         this.names = names;
     }
@@ -55,15 +55,15 @@ public final class KernelInspection implements Inspection, AutoCloseable {
         return KernelErrors.translate(() -> {
             BpfMap questions = objects.map(MapShape.QUESTIONS);
             try (Arena arena = Arena.ofConfined()) {
-                questions.update(arena.allocateFrom(JAVA_INT, 0), asked(question, interfaceIndex, arena));
+                questions.update(arena.allocateFrom(JAVA_INT, 0), encode(question, interfaceIndex, arena));
                 objects.program(BpfObjects.EXPLAIN).run(BpfObjects.RUN);
                 return prediction(question, questions.element(arena));
             }
         });
     }
 
-    /** Without a port it is asked for port 0, which no connection has. */
-    private static MemorySegment asked(Question question, int interfaceIndex, Arena arena) {
+    /** A missing client port is encoded as 0, which matches no connection. */
+    private static MemorySegment encode(Question question, int interfaceIndex, Arena arena) {
         MemorySegment struct = DiagnosisAbi.Question.LAYOUT.allocate(arena);
         Addresses.write(struct, DiagnosisAbi.FlowEnds.CLIENT, question.client());
         Addresses.write(struct, DiagnosisAbi.FlowEnds.VIP, question.vip().address());
@@ -148,7 +148,7 @@ public final class KernelInspection implements Inspection, AutoCloseable {
         if (trace.filter(KernelTrace::isOpen).isPresent()) {
             return Optional.empty();
         }
-        trace = Optional.of(KernelErrors.translate(() -> new KernelTrace(objects::map, filter, orders::now, names)));
+        trace = Optional.of(KernelErrors.translate(() -> new KernelTrace(objects::map, filter, commands::now, names)));
         return trace.map(Trace.class::cast);
     }
 

@@ -25,13 +25,13 @@ import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * The map {@code persistence}. A write from here may replace one that a packet makes at the same moment. That packet's flow enters its
- * server again when expiry passes it.
+ * The map {@code persistence}. A write by the node may overwrite a concurrent write by a packet. That packet's flow
+ * stores its server again at the next expiry scan.
  *
- * @param clock the data path's, in jiffies
+ * @param clock the BPF clock, in jiffies
  */
 public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock) implements PersistenceTable {
-    /** An entry from a peer counts as changed so many jiffies ago, so that it is not told back. */
+    /** An entry from a peer is backdated by this many jiffies, so that it is not sent back as a local change. */
     private static final int LONG_AGO = 1 << 24;
 
     @Override
@@ -50,10 +50,10 @@ public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock)
     }
 
     @Override
-    public void merge(List<PersistenceEntry> told) {
+    public void merge(List<PersistenceEntry> received) {
         long now = clock.getAsLong();
-        Iterator<PersistenceEntry> entries = told.iterator();
-        each(told.stream().map(PersistenceEntry::key).toList(), (key, struct, value) -> {
+        Iterator<PersistenceEntry> entries = received.iterator();
+        each(received.stream().map(PersistenceEntry::key).toList(), (key, struct, value) -> {
             PersistenceEntry other = entries.next();
             Optional<PersistenceEntry> own = map.lookup(struct, value) ? entry(key, value, now) : Optional.empty();
             PersistenceEntry merged = own.map(known -> known.merged(other)).orElse(other);
@@ -128,7 +128,7 @@ public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock)
         return new Key(PersistenceKey.GROUP.getInt(struct), new Cidr(client, PersistenceKey.PREFIX.getInt(struct)));
     }
 
-    /** Empty if it has expired. */
+    /** Returns empty if the entry has expired. */
     private Optional<PersistenceEntry> entry(Key key, MemorySegment value, long now) {
         Duration left = between(now, Persistence.EXPIRES.get(value));
         Optional<Endpoint> server = Optional.of(Persistence.FAMILY.getInt(value))

@@ -36,7 +36,7 @@ import java.util.function.LongSupplier;
 /** A running trace of {@code bpf/trace.h}. */
 final class KernelTrace implements Inspection.Trace {
 
-    /** The data path stops by itself when the node has not read for so long. */
+    /** The data path stops tracing if the node has not read for this long. */
     private static final Duration LEASE = Duration.ofSeconds(3);
 
     private static final Map<Integer, String> HOOKS = Map.of(
@@ -51,7 +51,7 @@ final class KernelTrace implements Inspection.Trace {
     private final Map<Integer, String> interfaces = new HashMap<>();
     private boolean isOpen = true;
 
-    /** @param clock jiffies */
+    /** @param clock the BPF clock, in jiffies */
     KernelTrace(Function<String, BpfMap> maps, Inspection.Filter filter, LongSupplier clock, IndexLookup names) {
         this.ring = new RingBuffer(maps.apply(MapShape.TRACES));
         this.settings = new SettingsTable(maps.apply(MapShape.SETTINGS));
@@ -118,7 +118,8 @@ final class KernelTrace implements Inspection.Trace {
         int verdict = DiagnosisAbi.Trace.VERDICT.getInt(record);
         Optional<Reason> reason = ends.reason(DiagnosisAbi.Trace.REASON);
         int hook = DiagnosisAbi.Trace.HOOK.getInt(record);
-        // An answer in a packet's place is sent too, and at egress the kernel sends what is passed to it.
+        // A response that replaces the packet counts as forwarded. So does a packet passed at egress, which the kernel
+        // then sends.
         Reason.Verdict plain = verdict == DiagnosisAbi.TRACE_DROPPED
                 ? Reason.Verdict.DROPPED
                 : verdict == DiagnosisAbi.TRACE_SENT || hook == DiagnosisAbi.TRACE_EGRESS

@@ -30,7 +30,7 @@ import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
-/** Reads this node's flows in the form for peers. For one thread. */
+/** Reads this node's flows for replication to peers. Not thread-safe. */
 public final class OwnFlowTable implements OwnFlows {
 
     private static final Path BOOT = Path.of("/proc/sys/kernel/random/boot_id");
@@ -38,34 +38,33 @@ public final class OwnFlowTable implements OwnFlows {
     private final Function<String, BpfMap> maps;
     private final FlowCommandCodec codec;
     private final Counters counters;
-    private final FlowCommands orders;
+    private final FlowCommands commands;
     private final long table;
 
-    /** @param maps the maps by name; the caller closes them */
+    /** @param maps looks up a map by name; the caller closes the maps */
     public OwnFlowTable(
             Function<String, BpfMap> maps,
             Jiffies jiffies,
             ProxyNames proxies,
             Counters counters,
-            FlowCommands orders) {
-        this.orders = orders;
+            FlowCommands commands) {
+        this.commands = commands;
         this.maps = maps;
         this.codec = new FlowCommandCodec(jiffies, proxies);
         this.counters = counters;
-        // The kernel never gives a map's number to another one, and this map also stays when the flow table is resized.
+        // The kernel never reuses a map's id, and this map survives a resize of the flow table.
         this.table = boot() ^ maps.apply(MapShape.TARGETS).info().id();
     }
 
     /**
-     * For programs that are loaded without a node.
+     * Creates a table for programs that are loaded without a node. The caller closes the commands.
      *
-     * @param orders runs the order program; the caller closes it
-     * @param hz what the settings have
+     * @param hz the number of jiffies per second
      */
     public static OwnFlowTable of(
-            BpfObjects objects, FlowCommands orders, int hz, Supplier<Map<Integer, String>> proxyNames) {
+            BpfObjects objects, FlowCommands commands, int hz, Supplier<Map<Integer, String>> proxyNames) {
         return new OwnFlowTable(
-                objects::map, new Jiffies(hz), new ProxyNames(proxyNames), new Counters(objects::map), orders);
+                objects::map, new Jiffies(hz), new ProxyNames(proxyNames), new Counters(objects::map), commands);
     }
 
     @Override
@@ -78,7 +77,7 @@ public final class OwnFlowTable implements OwnFlows {
         return KernelErrors.translate(() -> {
             try (Arena arena = Arena.ofConfined()) {
                 return new FlowLookup(maps, arena)
-                        .find(flow.client(), flow.vip(), flow.protocol(), OwnFlowTable::isToldOf)
+                        .find(flow.client(), flow.vip(), flow.protocol(), OwnFlowTable::isSentToPeers)
                         .map(stored -> codec.flow(stored, now(), SourceTable.reader(maps)))
                         .filter(FlowRecord::isReplicated);
             }
@@ -88,9 +87,9 @@ public final class OwnFlowTable implements OwnFlows {
     @Override
     public void probeIdle() {
         KernelErrors.translate(() -> {
-            orders.runAll(
+            commands.runAll(
                     List.of(FlowCommandAbi.ORDER_PROBE_ALL),
-                    (work, order) -> FlowCommandAbi.FlowOrder.WORK.set(order, work));
+                    (work, command) -> FlowCommandAbi.FlowOrder.WORK.set(command, work));
             return true;
         });
     }
@@ -119,8 +118,8 @@ public final class OwnFlowTable implements OwnFlows {
         }
     }
 
-    /** Silent datagrams have ended for peers: an event has told them so, and another tells when they go on. */
-    private static boolean isToldOf(StoredFlow stored) {
+    /** Skips silent UDP flows: peers got a close event for them, and get an open event if they become active again. */
+    private static boolean isSentToPeers(StoredFlow stored) {
         FlowState state = stored.state();
         return state.isConfirmed() && (state != FlowState.SILENT || stored.protocol() != Protocol.UDP.number());
     }
@@ -144,7 +143,7 @@ public final class OwnFlowTable implements OwnFlows {
                 slices.next((key, bucket) -> {
                     stored.load(key.get(ValueLayout.JAVA_INT, 0), bucket);
                     while (stored.next()) {
-                        if (isToldOf(stored)) {
+                        if (isSentToPeers(stored)) {
                             FlowRecord flow = codec.flow(stored, now, sources);
                             if (flow.isReplicated()) {
                                 consumer.accept(flow);

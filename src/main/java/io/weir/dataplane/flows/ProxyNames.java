@@ -4,17 +4,17 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** Maps names of proxies to their numbers in the data path and back. For one thread. */
+/** Maps proxy names to their numbers in the data path, and back. Not thread-safe. */
 public final class ProxyNames {
 
-    /** The largest number that fits into an entry. No proxy has it. */
+    /** The largest number that fits into a flow record. No proxy has it. */
     static final int UNKNOWN = 0xffffff;
 
     private final Supplier<Map<Integer, String>> current;
     private Map<Integer, String> names = Map.of();
     private Map<String, Integer> numbers = Map.of();
 
-    /** @param current immutable; a new map after each change */
+    /** @param current supplies the names by number, as a new immutable map after each change */
     public ProxyNames(Supplier<Map<Integer, String>> current) {
         this.current = current;
     }

@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
-/** The marks that tell which SNI route each flow took, see {@code bpf/sni/route_mark.h}. For one thread. */
+/** Reads the marks that record which SNI route each flow took, see {@code bpf/sni/route_mark.h}. Not thread-safe. */
 public final class RouteMarks {
 
     private final BpfMap marks;
@@ -28,8 +28,8 @@ public final class RouteMarks {
     private final MemorySegment mark;
 
     /**
-     * @param routes the SNI routes; those that it has now are known by name
-     * @param arena closed after this
+     * @param routes the map of SNI routes, whose names are read once
+     * @param arena holds the buffers, and must outlive this object
      */
     RouteMarks(BpfMap marks, BpfMap routes, Arena arena) {
         this.marks = marks;
@@ -38,7 +38,9 @@ public final class RouteMarks {
         routes.forEach((key, _) -> names.put(hash(key), key.getString(ServiceAbi.SniKey.NAME.offset())));
     }
 
-    /** The name of a flow's route. Empty if it took none, began on another node, or no proxy has that route any more. */
+    /**
+     * Returns the name of a flow's route. Empty if the flow took none, began on another node, or its route was removed.
+     */
     Optional<String> of(StoredFlow flow) {
         place.set(JAVA_INT, 0, flow.place());
         return flow.splice()
@@ -46,7 +48,7 @@ public final class RouteMarks {
                 .map(splice -> names.get(mark.get(JAVA_LONG, 0) ^ Integer.toUnsignedLong(splice.offset())));
     }
 
-    /** Gives flows that were copied from earlier maps their marks, at their new places. */
+    /** Copies the marks of migrated flows to the flows' positions in the new table. */
     public static void copy(Map<String, BpfMap> earlier, BpfObjects objects) {
         BpfMap from = earlier.get(MapShape.ROUTE_MARKS);
         BpfMap to = objects.maps().get(MapShape.ROUTE_MARKS);
@@ -71,13 +73,13 @@ public final class RouteMarks {
         }
     }
 
-    /** With another splice, the same ports have a later connection. */
+    /** Compares the splice too, because a later connection may use the same ports. */
     private static Optional<StoredFlow> copyOf(StoredFlow flow, FlowLookup table) {
         return table.find(
                 flow.client(), flow.vip(), Protocol.TCP, copy -> copy.splice().equals(flow.splice()));
     }
 
-    /** @param key of the map of SNI routes */
+    /** @param key a key of the map of SNI routes */
     static long hash(MemorySegment key) {
         Field name = ServiceAbi.SniKey.NAME;
         long hash = 0;

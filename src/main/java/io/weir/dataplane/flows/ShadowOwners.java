@@ -18,21 +18,21 @@ import java.util.TreeSet;
 import java.util.function.IntToLongFunction;
 
 /**
- * Assigns numbers to the owners of shadows, from 1 on. Each number is written to a map with the owner's name before a shadow gets
- * it, so that the next process knows the owners even if this one is killed. For one thread.
+ * Assigns numbers, starting at 1, to the peers that own shadows. A number is written to a map with the peer's name
+ * before any shadow uses it, so the next process knows the owners even after a crash. Not thread-safe.
  */
 final class ShadowOwners {
 
     private final Map<NodeId, Integer> numbers = new HashMap<>();
     private final BpfMap map;
-    private final IntToLongFunction held;
+    private final IntToLongFunction shadowCount;
 
-    /** @param held number of shadows of each owner's number */
-    ShadowOwners(BpfMap map, IntToLongFunction held) {
+    /** @param shadowCount returns the number of shadows that an owner number has */
+    ShadowOwners(BpfMap map, IntToLongFunction shadowCount) {
         this.map = map;
-        this.held = held;
+        this.shadowCount = shadowCount;
         for (int number = 1; number < FlowCommandAbi.SHADOW_OWNERS; number++) {
-            if (held.applyAsLong(number) > 0) {
+            if (shadowCount.applyAsLong(number) > 0) {
                 int found = number;
                 name(map, number).ifPresent(owner -> numbers.put(owner, found));
             }
@@ -43,18 +43,18 @@ final class ShadowOwners {
     Set<NodeId> all() {
         Set<NodeId> all = new TreeSet<>();
         numbers.forEach((owner, number) -> {
-            if (held.applyAsLong(number) > 0) {
+            if (shadowCount.applyAsLong(number) > 0) {
                 all.add(owner);
             }
         });
         return all;
     }
 
-    /** Numbers of shadows without a known owner. */
+    /** Returns the owner numbers that have shadows but no known peer. */
     Set<Integer> nameless() {
         Set<Integer> nameless = new HashSet<>();
         for (int number = 1; number < FlowCommandAbi.SHADOW_OWNERS; number++) {
-            if (held.applyAsLong(number) > 0 && !numbers.containsValue(number)) {
+            if (shadowCount.applyAsLong(number) > 0 && !numbers.containsValue(number)) {
                 nameless.add(number);
             }
         }
@@ -75,7 +75,7 @@ final class ShadowOwners {
         }
         OptionalInt free = free();
         if (free.isEmpty()) {
-            numbers.values().removeIf(number -> held.applyAsLong(number) == 0);
+            numbers.values().removeIf(number -> shadowCount.applyAsLong(number) == 0);
             free = free();
         }
         free.ifPresent(number -> {
@@ -88,7 +88,7 @@ final class ShadowOwners {
     private OptionalInt free() {
         HashSet<Integer> taken = new HashSet<>(numbers.values());
         for (int number = 1; number < FlowCommandAbi.SHADOW_OWNERS; number++) {
-            if (!taken.contains(number) && held.applyAsLong(number) == 0) {
+            if (!taken.contains(number) && shadowCount.applyAsLong(number) == 0) {
                 return OptionalInt.of(number);
             }
         }
@@ -107,7 +107,9 @@ final class ShadowOwners {
         }
     }
 
-    /** Does nothing if the owner has no number, because it has no shadows then. */
+    /**
+     * Stores the id of the peer's flow table. Does nothing if no number is free, because the peer has no shadows then.
+     */
     void noteTable(NodeId owner, long table) {
         number(owner).ifPresent(number -> write(number, owner, table));
     }

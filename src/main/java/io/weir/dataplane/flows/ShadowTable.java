@@ -25,15 +25,15 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * The flows of peers in the flow table. The data path changes them at the node's request, because only the kernel
- * knows which flows this node has at that moment. The Java heap holds none.
+ * The shadows (replicated flows of peers) in the flow table. They are changed by commands to the data path, because
+ * only the kernel has a current view of this node's flows. None are kept on the Java heap.
  *
- * <p>Any thread may read counts. All other methods are for one thread.
+ * <p>Any thread may read the counts. The other methods are not thread-safe.
  */
 public final class ShadowTable implements Shadows, AutoCloseable {
 
     private final BpfObjects objects;
-    private final FlowCommands orders;
+    private final FlowCommands commands;
     private final FlowCommandCodec codec;
     private final SourceTable sources;
     private final ShadowOwners owners;
@@ -42,15 +42,15 @@ public final class ShadowTable implements Shadows, AutoCloseable {
     private boolean hasAskedForPortIndex;
 
     /**
-     * Takes over the flows that an earlier process held ready, and drops those without a known owner.
+     * Takes over the shadows of an earlier process, and drops those without a known owner.
      *
-     * @param objects closed after this
+     * @param objects the loaded programs, which must outlive this object
      * @param createPortIndex called before the first flow with a source port is stored
-     * @param closing called when this closes
+     * @param closing called by {@link #close}
      */
     public ShadowTable(
             BpfObjects objects,
-            FlowCommands orders,
+            FlowCommands commands,
             Jiffies jiffies,
             ProxyNames proxies,
             SourceTable sources,
@@ -59,7 +59,7 @@ public final class ShadowTable implements Shadows, AutoCloseable {
         this.createPortIndex = createPortIndex;
         this.sources = sources;
         this.objects = objects;
-        this.orders = orders;
+        this.commands = commands;
         this.closing = closing;
         this.codec = new FlowCommandCodec(jiffies, proxies);
         this.owners = new ShadowOwners(
@@ -71,26 +71,32 @@ public final class ShadowTable implements Shadows, AutoCloseable {
     }
 
     /**
-     * For programs that are loaded without a node.
+     * Creates a table for programs that are loaded without a node.
      *
-     * @param hz what the settings have
+     * @param hz the number of jiffies per second
      */
     public static ShadowTable of(BpfObjects objects, int hz, Supplier<Map<Integer, String>> proxyNames) {
-        FlowCommands orders = new FlowCommands(objects);
+        FlowCommands commands = new FlowCommands(objects);
         return new ShadowTable(
                 objects,
-                orders,
+                commands,
                 new Jiffies(hz),
                 new ProxyNames(proxyNames),
                 new SourceTable(objects::map),
                 () -> {},
-                orders::close);
+                commands::close);
     }
 
-    /** Drops the flows of all peers: a node without a cluster would keep them for ever. */
-    public static void forgetAll(BpfObjects objects, FlowCommands orders, Jiffies jiffies) {
+    /** Drops all shadows. A node without a cluster would otherwise keep them forever. */
+    public static void forgetAll(BpfObjects objects, FlowCommands commands, Jiffies jiffies) {
         try (ShadowTable table = new ShadowTable(
-                objects, orders, jiffies, new ProxyNames(Map::of), new SourceTable(objects::map), () -> {}, () -> {})) {
+                objects,
+                commands,
+                jiffies,
+                new ProxyNames(Map::of),
+                new SourceTable(objects::map),
+                () -> {},
+                () -> {})) {
             table.owners().forEach(table::forget);
         }
     }
@@ -111,14 +117,14 @@ public final class ShadowTable implements Shadows, AutoCloseable {
         List<FlowRecord> unknown = new ArrayList<>();
         int[] stored = {0};
         FlowCommands.Batch<FlowRecord> batch =
-                orders.batch(writer(FlowCommandAbi.ORDER_PUT, number.getAsInt()), (flow, result) -> {
+                commands.batch(writer(FlowCommandAbi.ORDER_PUT, number.getAsInt()), (flow, result) -> {
                     switch (result) {
                         case FlowCommandAbi.ORDER_KEPT -> kept.add(flow);
                         case FlowCommandAbi.ORDER_REFUSED -> refused.add(flow);
-                        case FlowCommandAbi.ORDER_OUTDATED -> {} // its owner will learn of the later flow
+                        case FlowCommandAbi.ORDER_OUTDATED -> {} // the peer will receive the newer flow
                         default -> {
                             stored[0]++;
-                            if (result == FlowCommandAbi.ORDER_UNKNOWN || codec.isStrange(flow)) {
+                            if (result == FlowCommandAbi.ORDER_UNKNOWN || codec.hasUnknownProxy(flow)) {
                                 unknown.add(flow);
                             }
                         }
@@ -131,11 +137,11 @@ public final class ShadowTable implements Shadows, AutoCloseable {
 
     @Override
     public void remove(NodeId owner, List<FlowRecord> flows) {
-        owners.known(owner).ifPresent(number -> orders.runAll(flows, writer(FlowCommandAbi.ORDER_REMOVE, number)));
+        owners.known(owner).ifPresent(number -> commands.runAll(flows, writer(FlowCommandAbi.ORDER_REMOVE, number)));
     }
 
     private BiConsumer<FlowRecord, byte[]> writer(int work, int owner) {
-        return (flow, order) -> codec.write(order, work, owner, flow, sources);
+        return (flow, command) -> codec.write(command, work, owner, flow, sources);
     }
 
     @Override
@@ -143,11 +149,11 @@ public final class ShadowTable implements Shadows, AutoCloseable {
         OptionalInt owner = owners.known(from);
         OptionalInt heir = owners.number(to);
         if (owner.isEmpty() || heir.isEmpty()) {
-            return; // the flows stay with this owner until it sends all of them again
+            return; // the flows keep their owner until its next full synchronization
         }
-        orders.runAll(flows, (flow, order) -> {
-            codec.write(order, FlowCommandAbi.ORDER_TURN, owner.getAsInt(), flow, sources);
-            FlowCommandAbi.FlowOrder.HEIR.set(order, heir.getAsInt());
+        commands.runAll(flows, (flow, command) -> {
+            codec.write(command, FlowCommandAbi.ORDER_TURN, owner.getAsInt(), flow, sources);
+            FlowCommandAbi.FlowOrder.HEIR.set(command, heir.getAsInt());
         });
     }
 
@@ -206,16 +212,16 @@ public final class ShadowTable implements Shadows, AutoCloseable {
     }
 
     /**
-     * Walks over the flows of some owners.
+     * Runs a command on each matching shadow of these owners.
      *
      * @return the number of flows that were changed
      */
     private long walk(int work, Set<Integer> numbers, Predicate<FlowRecord> which) {
-        long now = orders.now();
+        long now = commands.now();
         IntFunction<IpAddress> addresses = SourceTable.reader(objects::map);
         long[] done = {0};
-        FlowCommands.Batch<Map.Entry<FlowRecord, Integer>> batch = orders.batch(
-                (owned, order) -> codec.write(order, work, owned.getValue(), owned.getKey(), sources),
+        FlowCommands.Batch<Map.Entry<FlowRecord, Integer>> batch = commands.batch(
+                (owned, command) -> codec.write(command, work, owned.getValue(), owned.getKey(), sources),
                 (_, result) -> done[0] += result == FlowCommandAbi.ORDER_DONE ? 1 : 0);
         FlowTable.walkRecords(objects.map(MapShape.FLOWS), stored -> {
             if (stored.state() == FlowState.SHADOWED && numbers.contains(stored.owner())) {

@@ -18,21 +18,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the targets of peers' flows, because a removed target is still needed for those. A thread of its own walks over
- * the whole flow table, and only while somebody asks.
+ * Finds out which targets are used by shadows, because a removed target must be kept while shadows use it. The flow
+ * table is scanned on demand, in a background thread.
  */
 public final class ShadowTargets implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ShadowTargets.class);
 
-    /** Older results are not used. */
+    /** The maximum age of a scan's result. */
     private static final long FRESH_NANOS = Duration.ofSeconds(20).toNanos();
 
     private final Function<String, BpfMap> maps;
     private final TargetTable targets;
     private final LongSupplier nanos;
 
-    /** Targets without shadows. Limited by the number of targets, whatever peers send. */
+    /** The targets without shadows. Unlike the targets in use, this set is bounded whatever peers send. */
     private Optional<Set<Endpoint>> idle = Optional.empty();
 
     private Optional<Thread> walk = Optional.empty();
@@ -40,9 +40,9 @@ public final class ShadowTargets implements AutoCloseable {
     private volatile boolean closed;
 
     /**
-     * @param maps the maps by name; they stay the caller's
-     * @param targets the targets to check; one that is added later counts as used
-     * @param nanos of a clock that only goes forward
+     * @param maps looks up a map by name; the caller closes the maps
+     * @param targets the targets to check; a target that is added after a scan counts as used
+     * @param nanos a monotonic clock
      */
     public ShadowTargets(Function<String, BpfMap> maps, TargetTable targets, LongSupplier nanos) {
         this.maps = maps;
@@ -50,7 +50,7 @@ public final class ShadowTargets implements AutoCloseable {
         this.nanos = nanos;
     }
 
-    /** Whether a peer's flow used this target a moment ago. True as long as this is unknown. */
+    /** Whether a shadow used this target at the last scan. Returns true while there is no recent result. */
     public synchronized boolean has(int target) {
         if (isEmpty()) {
             return false;
@@ -81,28 +81,29 @@ public final class ShadowTargets implements AutoCloseable {
     }
 
     private void walk() {
-        Set<Endpoint> unmet = new HashSet<>();
+        Set<Endpoint> unused = new HashSet<>();
         try {
-            targets.read().values().forEach(endpoint -> unmet.add(zoneless(endpoint)));
+            targets.read().values().forEach(endpoint -> unused.add(zoneless(endpoint)));
             FlowTable.walkRecords(maps.apply(MapShape.FLOWS), stored -> {
                 if (stored.state() == FlowState.SHADOWED) {
                     Flow.Peer target = stored.target();
-                    unmet.remove(new Endpoint(target.address(), Optional.empty(), target.port()));
-                    unmet.remove(new Endpoint(target.address(), Optional.empty(), 0)); // may be its as well
+                    unused.remove(new Endpoint(target.address(), Optional.empty(), target.port()));
+                    unused.remove(new Endpoint(
+                            target.address(), Optional.empty(), 0)); // a target with port 0 matches any port
                 }
                 return !closed;
             });
         } catch (RuntimeException failed) {
-            LOG.warn("the targets of peers' connections were not read: {}", failed.toString());
+            LOG.warn("cannot read the targets of peers' connections: {}", failed.toString());
             return;
         }
         synchronized (this) {
-            idle = Optional.of(unmet);
+            idle = Optional.of(unused);
             walked = nanos.getAsLong();
         }
     }
 
-    /** Returns when the maps are no longer in use. */
+    /** Waits until a running scan has stopped using the maps. */
     @Override
     public void close() {
         closed = true;

@@ -28,29 +28,29 @@ public final class DataPathLocations {
                         + " is hidden here, as 'ip netns exec' hides /sys/fs/bpf: enter its"
                         + " network namespace with nsenter --net=/run/netns/NAME";
             }
-            return nothing(pinPath, HostRecord.pinned());
-        } catch (DataplaneException unreadable) { // the missing data path is the error to report
-            return nothing(pinPath, List.of());
+            return notFound(pinPath, HostRecord.pinned());
+        } catch (DataplaneException unreadable) { // report the missing data path, not this error
+            return notFound(pinPath, List.of());
         }
     }
 
-    /** Whether this process has its own mounts, and so another BPF file system or none. */
+    /** Whether this process has its own mount namespace, in which the host's BPF file system may be invisible. */
     private static boolean hasOwnMounts() {
         try {
             Path mounts = Path.of("ns", "mnt");
             return !Files.readSymbolicLink(Path.of("/proc/self").resolve(mounts))
                     .equals(Files.readSymbolicLink(Path.of("/proc/1").resolve(mounts)));
-        } catch (IOException | UnsupportedOperationException notToBeSeen) {
+        } catch (IOException | UnsupportedOperationException unreadable) {
             return false;
         }
     }
 
-    private static String nothing(Path pinPath, List<Path> others) {
+    private static String notFound(Path pinPath, List<Path> others) {
         Path parent = pinPath.toAbsolutePath().getParent();
         if (parent != null && Files.isDirectory(parent) && !Files.isExecutable(parent)) {
             return "this user may not look for a data path under " + parent + ": run it with sudo";
         }
-        return "nothing is pinned under " + pinPath + ": start it with 'weir run', or name the place with --pin-path"
+        return "notFound is pinned under " + pinPath + ": start it with 'weir run', or name the place with --pin-path"
                 + (others.isEmpty()
                         ? ""
                         : others.stream()
@@ -58,7 +58,10 @@ public final class DataPathLocations {
                                 .collect(Collectors.joining(", ", " (this host has ", ")")));
     }
 
-    /** How to enter the network namespace with this cookie, if it has a name or is the host's first one. */
+    /**
+     * Returns the command that enters the network namespace with this cookie, if the namespace is named or is the
+     * initial one.
+     */
     static Optional<String> namespace(String cookie) {
         return Stream.concat(Stream.of(FIRST), PinDirectory.children(NAMED).stream())
                 .filter(path -> cookie(path).filter(cookie::equals).isPresent())
@@ -72,7 +75,7 @@ public final class DataPathLocations {
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             return Optional.empty();
-        } catch (Exception notToBeEntered) {
+        } catch (Exception inaccessible) {
             return Optional.empty();
         }
     }

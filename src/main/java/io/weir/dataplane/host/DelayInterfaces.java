@@ -7,18 +7,23 @@ import java.util.List;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
 
-/** The pairs of interfaces that a data path adds to the host, one for each {@link io.weir.dataplane.attach.PacketDelayLoop}, and one for routes. */
+/**
+ * The veth pairs that a data path adds to the host: one for each {@link io.weir.dataplane.attach.PacketDelayLoop}, and
+ * one for route lookups.
+ */
 public enum DelayInterfaces {
     FRAGMENTS(0),
     TICK(2),
-    /** Stays switched off. Routes are looked up in its name, see {@code fib_lookup} in {@code bpf/output/next_hop.h}. */
+    /**
+     * Stays down. It is the input interface of route lookups, see {@code fib_lookup} in {@code bpf/output/next_hop.h}.
+     */
     ROUTES(4);
 
-    /** The kind of record for these interfaces. */
+    /** The kind of {@link HostRecord} entry for these interfaces. */
     static final String KIND = "waiting-line";
 
-    /** Never reached: the data path lets 512 fragments wait, and none is larger than 64 KiB. */
-    private static final int ROOM = 64 << 20;
+    /** The queue limit. It is never reached: at most 512 fragments wait, and none is larger than 64 KiB. */
+    private static final int QUEUE_BYTES = 64 << 20;
 
     /** The number at the end of the first interface's name. The second interface has the next one. */
     private final int number;
@@ -30,10 +35,13 @@ public enum DelayInterfaces {
     /** Records and creates the pair, or takes over that of an earlier process. */
     public RateLimitedVeth open(HostRecord record, int roundsPerSecond) {
         record.add(List.of(new HostRecord.Entry(KIND, name(record, number), "")));
-        return RateLimitedVeth.open(name(record, number), name(record, number + 1), roundsPerSecond, ROOM);
+        return RateLimitedVeth.open(name(record, number), name(record, number + 1), roundsPerSecond, QUEUE_BYTES);
     }
 
-    /** Records and creates a pair whose first interface forwards, unless there is one. Returns the index of that interface. */
+    /**
+     * Records and creates a pair with forwarding enabled on its first interface, unless it exists. Returns that
+     * interface's index.
+     */
     public int openForwarding(HostRecord record) {
         String name = name(record, number);
         if (NetworkInterfaces.index(name).isEmpty() || !Sysctls.forwards(name)) {
@@ -44,12 +52,12 @@ public enum DelayInterfaces {
         return NetworkInterfaces.index(name).orElse(0);
     }
 
-    /** Whether a record names an interface of its own data path. */
+    /** Whether the entry names an interface that belongs to the record's data path. */
     static boolean isPossible(HostRecord record, HostRecord.Entry entry) {
         return Stream.of(values()).anyMatch(pair -> entry.subject().equals(name(record, pair.number)));
     }
 
-    /** @return what was removed */
+    /** Removes the interfaces, and returns one message for each pair. */
     public static List<String> remove(HostRecord record) {
         List<HostRecord.Entry> entries = record.entries(KIND);
         entries.forEach(entry -> {

@@ -16,11 +16,11 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * This host's interfaces with their relations (VLAN devices, bonds, bridges), as the data path needs them.
+ * This host's interfaces and how they are stacked (VLAN devices, bonds, bridges).
  *
- * @param links by number
- * @param features what each driver does with XDP frames
- * @param untagging interfaces whose cards remove VLAN tags
+ * @param links the interfaces by index
+ * @param features the XDP features of each interface's driver, by index
+ * @param untagging the indices of the interfaces that strip VLAN tags in hardware
  */
 public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeatures> features, Set<Integer> untagging) {
 
@@ -31,23 +31,23 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
         return of(NetworkLink.all(), RedirectSupport::now, link -> NetworkInterfaces.takesTagsOff(link.name()));
     }
 
-    /** @param takesTagsOff called only for interfaces with VLAN devices */
+    /** @param stripsTags whether a NIC strips VLAN tags; called only for interfaces that have VLAN devices */
     static HostLinks of(
             List<NetworkLink> all,
             Function<List<NetworkLink>, Map<Integer, XdpFeatures>> features,
-            Predicate<NetworkLink> takesTagsOff) {
+            Predicate<NetworkLink> stripsTags) {
         Map<Integer, NetworkLink> links = all.stream()
                 .collect(Collectors.toMap(
                         NetworkLink::index, Function.identity(), (one, other) -> other, LinkedHashMap::new));
         Set<Integer> tagged = all.stream()
                 .filter(link -> link.isKind(VLAN))
                 .map(NetworkLink::lower)
-                .filter(lower -> lower != 0) // in another network namespace
+                .filter(lower -> lower != 0) // 0: the lower device is in another network namespace
                 .collect(Collectors.toSet());
-        // Packets for a VLAN device on a bond or bridge arrive at the cards below.
+        // Packets for a VLAN device on a bond or bridge arrive at the NICs below it.
         Set<Integer> untagging = all.stream()
                 .filter(link -> tagged.contains(link.index()) || tagged.contains(link.master()))
-                .filter(takesTagsOff)
+                .filter(stripsTags)
                 .map(NetworkLink::index)
                 .collect(Collectors.toSet());
         return new HostLinks(links, features.apply(all), untagging);
@@ -57,7 +57,7 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
         return links.values().stream().filter(link -> link.name().equals(name)).findFirst();
     }
 
-    /** LINK_* of bpf/abi/abi.h. */
+    /** Returns the interface's bits of {@code enum link_flag}. */
     public int flags(NetworkLink link) {
         XdpFeatures can = features.getOrDefault(link.index(), XdpFeatures.NONE);
         return (can.takesFrames() ? NodeAbi.LINK_REDIRECT : 0)
@@ -67,17 +67,17 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
                 | (untagging.contains(link.index()) ? NodeAbi.LINK_UNTAGS : 0);
     }
 
-    /** Whether its packets arrive at other interfaces. */
+    /** Whether the interface receives its packets through lower interfaces. */
     boolean isStacked(NetworkLink link) {
         return link.lower() != 0 || !ports(link).isEmpty();
     }
 
-    /** The interfaces on top of it, the uppermost last. */
+    /** Returns the interfaces stacked on this one, the uppermost last. */
     public Set<NetworkLink> above(NetworkLink link) {
         return link.above(links.values());
     }
 
-    /** The numbers of its bridge ports or bond members. */
+    /** Returns the indices of a bridge's ports or a bond's members. */
     public Set<Integer> ports(NetworkLink link) {
         return links.values().stream()
                 .filter(port -> port.master() == link.index())
@@ -85,7 +85,7 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
                 .collect(Collectors.toSet());
     }
 
-    /** The bond that it is a member of, or 0. The kernel runs a bond's programs on its members. */
+    /** Returns the index of the interface's bond, or 0. The kernel runs a bond's programs on its members. */
     public int bond(NetworkLink link) {
         return Optional.ofNullable(links.get(link.master()))
                 .filter(master -> master.isKind(BOND))
@@ -94,8 +94,8 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
     }
 
     /**
-     * The MAC addresses that frames at each interface may have as destination, in the form of {@code bpf/abi/abi.h}: its own, and those
-     * of the interfaces on top of it.
+     * Returns the keys of the map {@code local_macs}. Each interface accepts its own MAC address and those of the
+     * interfaces stacked on it.
      */
     public Set<Long> localMacs() {
         Set<Long> localMacs = new LinkedHashSet<>();

@@ -6,7 +6,7 @@ import io.weir.linux.files.OwnFiles;
 import java.io.IOException;
 import java.util.function.Supplier;
 
-/** A lock for this host: only one data path at a time may read other data paths' records and change its own. */
+/** A host-wide lock that a data path holds while it reads other data paths' records and changes its own. */
 final class HostLock {
 
     private static final LockFile FILE =

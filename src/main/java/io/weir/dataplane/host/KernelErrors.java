@@ -5,12 +5,12 @@ import io.weir.linux.Errno;
 import io.weir.linux.KernelException;
 import java.util.function.Supplier;
 
-/** Converts errors of the kernel to those of the engine's port. */
+/** Converts a {@link KernelException} to the engine's {@link DataplaneException}, and adds advice. */
 public final class KernelErrors {
 
     private KernelErrors() {}
 
-    /** @throws DataplaneException if the work throws a {@link KernelException}; with its errno and what to do */
+    /** @throws DataplaneException if the work throws a {@link KernelException} */
     public static <T> T translate(Supplier<T> work) {
         try {
             return work.get();

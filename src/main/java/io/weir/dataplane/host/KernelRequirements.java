@@ -6,11 +6,11 @@ import io.weir.linux.PermissionAdvice;
 import java.util.Optional;
 
 /**
- * Explains why a kernel refused the data path. Its version alone refuses nothing: some distributions add features of later kernels to old
- * ones.
+ * Explains why a kernel refused the data path. A kernel is never rejected just for its version, because some
+ * distributions backport features.
  *
- * @param version of the kernel
- * @param architecture Java's name: {@code amd64}, {@code aarch64}
+ * @param version the kernel's version
+ * @param architecture the architecture as Java names it: {@code amd64} or {@code aarch64}
  */
 public record KernelRequirements(KernelVersion version, String architecture) {
 
@@ -45,7 +45,7 @@ public record KernelRequirements(KernelVersion version, String architecture) {
                         + "): install a newer weir, or boot another kernel; Linux 6.1 and 6.12 are tested");
     }
 
-    /** What a kernel of this version lacks unless its distribution has added it, and what to do. */
+    /** If the kernel is older than required, returns the missing feature and a remedy. */
     public Optional<String> tooOld() {
         if (architecture.equals("aarch64") && isOlderThan(OLDEST_ARM64)) {
             return Optional.of("this arm64 kernel, " + version

@@ -15,7 +15,7 @@ public record KernelVersion(int major, int minor) {
     public static KernelVersion parse(String text) {
         Matcher numbers = NUMBERS.matcher(text);
         if (!numbers.matches()) {
-            throw new IllegalArgumentException("'" + text + "' is no kernel version");
+            throw new IllegalArgumentException("'" + text + "' is not a kernel version");
         }
         return new KernelVersion(Integer.parseInt(numbers.group(1)), Integer.parseInt(numbers.group(2)));
     }

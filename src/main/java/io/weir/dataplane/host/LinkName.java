@@ -5,11 +5,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The name of a pinned link, from hook and interface. Dots are replaced, because a BPF file system refuses them and names of VLAN
- * interfaces have them.
- *
- * @param hook where it is attached
- * @param interfaceName the interface's name
+ * The file name of a pinned link. Dots, which VLAN interface names contain, are escaped because the BPF file system
+ * does not allow them.
  */
 public record LinkName(Hook hook, String interfaceName) {
 

@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * The sets of maps under a pin path, each in a directory. The directory's name is the ABI's hash with the state of the set. So a
+ * The sets of maps under a pin path, each in a directory. The directory's name is the ABI's hash and the set's state, so a
  * new process can finish the work of one that was killed:
  *
  * <pre>
@@ -25,7 +25,7 @@ import java.util.regex.Pattern;
  * HASH_old     its flows are all in another set by now                    → removed
  * </pre>
  *
- * A name changes at once, as a BPF file system renames.
+ * A rename in the BPF file system is atomic.
  */
 public final class MapSets {
 
@@ -47,14 +47,14 @@ public final class MapSets {
         return NAME.matcher(PinDirectory.name(directory)).matches();
     }
 
-    /** The set of this ABI that programs use or move to. */
+    /** Returns the set with this ABI that the programs use or are being switched to. */
     public Optional<Path> own() {
         return Optional.of(next())
                 .filter(Files::isDirectory)
-                .or(() -> Optional.of(inForce()).filter(Files::isDirectory));
+                .or(() -> Optional.of(active()).filter(Files::isDirectory));
     }
 
-    /** All other sets that have flows: of other ABIs, or left by an interrupted move. */
+    /** Returns all other sets that may have flows: those of other ABIs, and those left by an interrupted migration. */
     public List<Path> others() {
         Optional<Path> own = own();
         return sets().stream()
@@ -63,19 +63,19 @@ public final class MapSets {
                 .toList();
     }
 
-    /** Whether a move to this ABI's set was interrupted. */
+    /** Whether a migration to this ABI's set was interrupted. */
     public boolean isInterrupted() {
         return own().isPresent() && (Files.isDirectory(next()) || !others().isEmpty());
     }
 
-    /** Removes what no program and no flow needs. */
+    /** Removes the incomplete and the retired sets. */
     public void tidy() {
         sets().stream().filter(set -> ends(set, MAKING) || ends(set, OLD)).forEach(PinDirectory::removeDirectory);
     }
 
     /** Pins a set that is not complete yet. */
     public void make(Map<String, BpfMap> maps) {
-        Path making = inForce().resolveSibling(AbiCheck.hash() + MAKING);
+        Path making = active().resolveSibling(AbiCheck.hash() + MAKING);
         try {
             OwnFiles.directory(making, PERMISSIONS);
         } catch (IOException failed) {
@@ -84,34 +84,34 @@ public final class MapSets {
         maps.forEach((name, map) -> map.pin(making.resolve(name)));
     }
 
-    /** Adds maps to the set that is in force, as far as it lacks them. */
+    /** Pins the maps that the active set does not have yet. */
     public void add(Map<String, BpfMap> maps) {
         maps.forEach((name, map) -> {
-            if (!Files.exists(inForce().resolve(name))) {
-                map.pin(inForce().resolve(name));
+            if (!Files.exists(active().resolve(name))) {
+                map.pin(active().resolve(name));
             }
         });
     }
 
     /** Marks the new set as complete: programs may use it. */
-    public void announce() {
-        rename(inForce().resolveSibling(AbiCheck.hash() + MAKING), next());
+    public void markComplete() {
+        rename(active().resolveSibling(AbiCheck.hash() + MAKING), next());
     }
 
     /** Marks all other sets as unused, because {@link #own} has all flows. */
     public void retireOthers() {
         others().forEach(set -> {
             Path old = set.resolveSibling(hash(set) + OLD);
-            // There may be two unused sets of one ABI after an interrupted move.
+            // After an interrupted migration, there may be two retired sets of one ABI.
             PinDirectory.removeDirectory(old);
             rename(set, old);
         });
     }
 
-    /** All programs use {@link #own}, and it is the only one. */
-    public void enforce() {
+    /** Makes {@link #own} the active set, once all programs use it. */
+    public void activate() {
         if (Files.isDirectory(next())) {
-            rename(next(), inForce());
+            rename(next(), active());
         }
     }
 
@@ -123,10 +123,10 @@ public final class MapSets {
     }
 
     /**
-     * An open set.
+     * An open set of maps.
      *
-     * @param maps by name
-     * @param isOwnAbi whether they have the layouts of this process
+     * @param maps the maps by name
+     * @param isOwnAbi whether the maps have the layouts of this build
      */
     public record Opened(Map<String, BpfMap> maps, boolean isOwnAbi) implements AutoCloseable {
 
@@ -144,7 +144,7 @@ public final class MapSets {
         }
     }
 
-    private Path inForce() {
+    private Path active() {
         return root.resolve(AbiCheck.hash());
     }
 
@@ -152,7 +152,7 @@ public final class MapSets {
         return root.resolve(AbiCheck.hash() + NEXT);
     }
 
-    /** Earlier sets first. */
+    /** Lists the sets, with those in the state {@code _next} last. */
     private List<Path> sets() {
         List<Path> sets = new ArrayList<>(
                 PinDirectory.children(root).stream().filter(MapSets::isSet).toList());

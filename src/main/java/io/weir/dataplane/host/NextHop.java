@@ -2,5 +2,5 @@ package io.weir.dataplane.host;
 
 import io.weir.model.IpAddress;
 
-/** A host on a link that packets are sent to: a target, or a gateway. */
+/** A directly connected host that packets are sent to: a target or a gateway. */
 public record NextHop(int interfaceIndex, IpAddress address) {}

@@ -14,19 +14,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets the kernel keep the MAC addresses of next hops known. XDP sends past the kernel's neighbour table. So the kernel
- * would not notice that an address is in use, and never ask again who has it: packets would go to the MAC address of a
- * replaced machine for ever.
+ * Makes the kernel keep the neighbour entries of next hops up to date. XDP bypasses the neighbour table, so the kernel
+ * would otherwise never resolve these addresses again, and packets would go to the MAC address of a replaced machine
+ * forever.
  *
- * <p>The entries go on without the process, until {@code weir detach}. They have {@link #PROTOCOL}. Entries that somebody
- * else keeps are left alone: permanent ones, and those of other programs. For one thread.
+ * <p>The entries are marked with {@link #PROTOCOL}, and outlive the process until {@code weir detach}. Permanent
+ * entries and those of other programs are not changed. Not thread-safe.
  */
 public final class NextHopNeighbours {
 
     /** Marks the entries as Weir's: {@code ip neighbour} shows {@code proto 119}. No routing daemon uses this number. */
     static final int PROTOCOL = 119;
 
-    /** How old the confirmation of a MAC address may be. Then a replaced machine is found within half a minute. */
+    /** A MAC address is confirmed again after this time, so a replaced machine is detected within half a minute. */
     private static final int MAX_AGE_SECONDS = 12;
 
     private static final Logger LOG = LoggerFactory.getLogger(NextHopNeighbours.class);
@@ -34,24 +34,24 @@ public final class NextHopNeighbours {
     private final HostRecord record;
     private final Set<NextHop> refused = new HashSet<>();
 
-    /** Empty until the first call of {@link #keep}: then the entries of an earlier process are taken over. */
+    /** The next hops of the last call of {@link #keep}. The first call takes over the entries of an earlier process. */
     private Set<NextHop> kept = Set.of();
 
     private boolean isFirst = true;
 
-    /** @param pinPath of the data path that needs the next hops */
+    /** @param pinPath the pin path of the data path that needs the next hops */
     public NextHopNeighbours(Path pinPath) {
         this.record = new HostRecord(pinPath);
     }
 
-    /** Keeps exactly these next hops known from now on. Repairs entries that were changed since. */
+    /** Keeps exactly these next hops resolved, and repairs entries that were changed by others. */
     public void keep(Set<NextHop> wanted) {
         try (Neighbours table = new Neighbours()) {
             Map<NextHop, Entry> present = byHop(table);
             Set<NextHop> next = new HashSet<>();
             for (NextHop hop : wanted) {
                 Entry entry = present.get(hop);
-                if (entry == null || !isOthers(entry)) {
+                if (entry == null || !isForeign(entry)) {
                     next.add(hop);
                     refresh(table, hop, entry);
                 }
@@ -67,7 +67,7 @@ public final class NextHopNeighbours {
         }
     }
 
-    /** Releases all next hops. Another data path of this host repairs its own, if its node runs. */
+    /** Releases all next hops and returns their number. The running node of another data path restores its own. */
     public static int releaseAll() {
         try (Neighbours table = new Neighbours()) {
             int released = 0;
@@ -93,7 +93,7 @@ public final class NextHopNeighbours {
         return entry != null && entry.protocol() == PROTOCOL && entry.isManaged() && !entry.isFixed();
     }
 
-    private static boolean isOthers(Entry entry) {
+    private static boolean isForeign(Entry entry) {
         return entry.isFixed() || (entry.protocol() != PROTOCOL && (entry.isManaged() || entry.isLearned()));
     }
 
@@ -105,7 +105,7 @@ public final class NextHopNeighbours {
                 table.confirm(hop.interfaceIndex(), hop.address().bytes(), PROTOCOL);
             }
         } catch (KernelException failed) {
-            // An interface that has just gone, or one without IPv6. Packets still find the neighbour by the kernel.
+            // The interface was just deleted, or has no IPv6. The kernel can still resolve the neighbour on demand.
             if (refused.add(hop)) {
                 LOG.debug("{} on interface {}: {}", hop.address(), hop.interfaceIndex(), failed.getMessage());
             }

@@ -23,9 +23,9 @@ public final class OwnedInterfaces {
     }
 
     /**
-     * Takes an interface for this data path.
+     * Claims an interface for this data path.
      *
-     * @throws DataplaneException if another data path has it, with its name
+     * @throws DataplaneException if another data path owns the interface
      */
     public void take(String name, int index) {
         HostLock.holding(() -> {
@@ -35,7 +35,7 @@ public final class OwnedInterfaces {
                     .ifPresent(other -> {
                         throw new DataplaneException(
                                 "interface " + name + " is held by the data path under " + other.pinPath()
-                                        + ": take it out of one of the two configurations, or take that data path off"
+                                        + ": remove it from one of the two configurations, or detach that data path"
                                         + " (weir detach --pin-path " + other.pinPath() + ")",
                                 Errno.EBUSY);
                     });
@@ -60,7 +60,7 @@ public final class OwnedInterfaces {
         record.entries(KIND).forEach(record::remove);
     }
 
-    /** Existing interfaces by their present names. */
+    /** Returns the indices of the owned interfaces that still exist, by their current names. */
     public Map<String, Integer> present() {
         Map<String, Integer> present = new TreeMap<>();
         for (HostRecord.Entry entry : record.entries(KIND)) {

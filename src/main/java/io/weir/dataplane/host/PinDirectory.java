@@ -25,7 +25,7 @@ public final class PinDirectory {
 
     private static final String LINKS = "links";
 
-    /** Named like a link, of a hook that no version knows. */
+    /** The marker for TC filters. It is named like a link, with a hook name that no version uses. */
     private static final String FILTERS = "tc-filters@clsact";
 
     private final Path root;
@@ -45,8 +45,8 @@ public final class PinDirectory {
     }
 
     /**
-     * Makes the directories. Every user may make directories in a BPF file system, so one of another user is refused. Others may see
-     * the names of the links, which {@code weir-ready} looks for, and nothing else.
+     * Creates the directories. Any user can create directories in a BPF file system, so a directory owned by another
+     * user is refused. Other users can only list the links, which {@code weir-ready} needs.
      */
     public void prepare() {
         requireUsable();
@@ -74,7 +74,7 @@ public final class PinDirectory {
         return Files.isDirectory(root);
     }
 
-    /** @throws DataplaneException if it is not in a BPF file system, or another user has made it */
+    /** @throws DataplaneException if the pin path is not in a BPF file system, or belongs to another user */
     public void requireUsable() {
         if (!Pins.wouldLieInBpfFileSystem(root)) {
             throw new DataplaneException(
@@ -90,7 +90,7 @@ public final class PinDirectory {
         }
     }
 
-    /** @throws DataplaneException if it contains anything that Weir does not make */
+    /** @throws DataplaneException if the pin path contains anything that Weir does not create */
     void requireOurs() throws IOException {
         for (Path entry : children(root)) {
             String name = name(entry);
@@ -117,8 +117,8 @@ public final class PinDirectory {
     }
 
     /**
-     * Filters cannot be pinned. While there are some, an empty directory stands among the links, so that scripts such as
-     * {@code weir-ready} see an attached data path on every kernel.
+     * Creates or removes the marker for TC filters, an empty directory among the links. Filters cannot be pinned, and
+     * the marker lets scripts such as {@code weir-ready} detect an attached data path on every kernel.
      */
     public void markFilters(boolean areAttached) {
         Path mark = root.resolve(LINKS).resolve(FILTERS);
@@ -146,7 +146,7 @@ public final class PinDirectory {
         remove(directory);
     }
 
-    /** Removes all of Weir's pins and then empty directories. */
+    /** Removes all of Weir's pins, and then the directories that have become empty. */
     public List<Path> removeAll() {
         List<Path> removed = new ArrayList<>();
         for (Path entry : children(root)) {
@@ -171,12 +171,15 @@ public final class PinDirectory {
         return LinkName.parse(name(pin)).isPresent() || name(pin).equals(FILTERS);
     }
 
-    /** Any file is a map: other ABIs may have other names, and there are no directories. */
+    /** Treats every file as a map, because other ABIs may use other map names. */
     private static boolean isMap(Path pin) {
         return !Files.isDirectory(pin);
     }
 
-    /** Whether this user may remove it: root can give a directory to the service's user where only root makes others. */
+    /**
+     * Whether this user may remove the pin path. Root may have created it for the service user, in a directory that
+     * only root can write.
+     */
     private boolean isRemovable() {
         Path parent = root.getParent();
         return parent != null && Files.isWritable(parent);
@@ -192,7 +195,7 @@ public final class PinDirectory {
      * Detaches a pinned link and removes its pin, if there is one. Removing only the pin is not enough: the kernel would detach
      * the program some time later.
      */
-    public static void takeOff(Path link) {
+    public static void detachLink(Path link) {
         if (!Files.exists(link)) {
             return;
         }
@@ -227,13 +230,13 @@ public final class PinDirectory {
         return String.valueOf(path.getFileName());
     }
 
-    /** Root has made it, usually, and Weir now runs as a user of its own. */
+    /** The usual cause is that root created the directory and Weir now runs as a service user. */
     private static String notReadable(Path directory) {
         boolean isPart = MapSets.isSet(directory) || name(directory).equals(LINKS);
         Path dataPath = isPart ? directory.resolve("..").normalize() : directory;
         return "this user may not read " + directory
-                + ", as the data path was made by another one: let root run 'chown -R "
-                + System.getProperty("user.name") + " " + dataPath + "', and connections go on";
+                + ", because another user created the data path: as root, run 'chown -R "
+                + System.getProperty("user.name") + " " + dataPath + "', which does not interrupt connections";
     }
 
     public static List<Path> children(Path directory) {

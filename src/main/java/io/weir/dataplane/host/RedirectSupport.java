@@ -10,9 +10,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Finds out which interfaces accept frames that XDP redirects. Others drop them silently, so this must be known before the first
- * frame. Kernels from 6.3 on report it. For earlier ones there is a list of drivers, most of which accept frames only while they
- * run a program themselves.
+ * Finds out which interfaces accept frames redirected by XDP. Other interfaces drop them silently, so this must be
+ * known in advance. Kernels report it since 6.3. For older kernels there is a list of drivers, most of which accept
+ * frames only while an XDP program is attached to them.
  */
 final class RedirectSupport {
 
@@ -41,8 +41,8 @@ final class RedirectSupport {
             "cpsw");
 
     /**
-     * Accepts frames without a program of its own. A veth accepts them only while its other end runs XDP or GRO, which cannot be
-     * queried.
+     * A tun device accepts frames without an XDP program. A veth is not listed: it needs XDP or GRO on its peer, which
+     * cannot be queried.
      */
     private static final String TUN = "tun";
 

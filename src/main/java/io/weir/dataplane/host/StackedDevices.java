@@ -13,20 +13,23 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * The kernel settings of the devices on top of attached interfaces, such as macvlans, VLANs and bridges. What the data path
- * leaves to the kernel's stack arrives there by such a device, and its settings count. These devices come and go: keepalived
- * makes its macvlans at each start.
+ * Changes the kernel settings of devices stacked on attached interfaces, such as macvlans, VLANs and bridges. Packets
+ * that the data path passes to the kernel arrive on those devices, so their settings apply. The devices come and go:
+ * keepalived creates its macvlans at each start.
  */
 public final class StackedDevices {
 
-    /** 00:00:5e:00:01 and 00:00:5e:00:02 (RFC 5798, 7.3), as {@link NetworkLink#mac} has them. */
+    /**
+     * The VRRP MAC prefixes 00:00:5e:00:01 and 00:00:5e:00:02 (RFC 5798, 7.3), in the byte order of {@link
+     * NetworkLink#mac}.
+     */
     private static final Set<Long> VRRP_PREFIXES = Set.of(0x01_00_5e_00_00L, 0x02_00_5e_00_00L);
 
     private static final long PREFIX_MASK = 0xff_ff_ff_ff_ffL;
 
     private final Sysctls sysctls;
 
-    /** A device is prepared once. Whoever switches forwarding off later causes an outage, as on a card. */
+    /** Each device is prepared only once. As on a NIC, forwarding is not enabled again if an operator disables it. */
     private Set<Prepared> prepared = Set.of();
 
     private record Prepared(int index, boolean forwards, boolean ipv6, boolean localnet) {}
@@ -40,7 +43,7 @@ public final class StackedDevices {
         List<String> changes = new ArrayList<>();
         Set<Prepared> present = new HashSet<>();
         above(attached).forEach(device -> {
-            Prepared wanted = new Prepared(device.index(), forwards, ipv6, localnet && isOfVrrp(device));
+            Prepared wanted = new Prepared(device.index(), forwards, ipv6, localnet && isVrrpDevice(device));
             if (present.add(wanted) && !prepared.contains(wanted)) {
                 if (forwards) {
                     changes.addAll(set(device, () -> sysctls.forwardIpv4(device.name())));
@@ -57,10 +60,13 @@ public final class StackedDevices {
         return changes;
     }
 
-    /** Call it before the data path is detached from an interface. */
+    /**
+     * Restores {@code route_localnet} on the VRRP devices above an interface. Call it before detaching from the
+     * interface.
+     */
     public List<String> closeLocalnet(String name) {
         return above(Set.of(name))
-                .filter(StackedDevices::isOfVrrp)
+                .filter(StackedDevices::isVrrpDevice)
                 .flatMap(device -> sysctls.closeLocalnet(Optional.of(device.name())).stream())
                 .toList();
     }
@@ -71,14 +77,15 @@ public final class StackedDevices {
     }
 
     /**
-     * Only keepalived's macvlans may reach loopback addresses. They are private, so each of their packets has passed the data
-     * path, which drops forged ones. A bridge has other ports, and other macvlans hear their siblings.
+     * Only keepalived's macvlans get {@code route_localnet}. They are in private mode, so all their packets have passed
+     * the data path, which drops spoofed ones. A bridge has other ports, and other macvlans receive packets from their
+     * siblings.
      */
-    private static boolean isOfVrrp(NetworkLink device) {
+    private static boolean isVrrpDevice(NetworkLink device) {
         return device.isKind("macvlan") && VRRP_PREFIXES.contains(device.mac() & PREFIX_MASK);
     }
 
-    /** A device may be gone by now, or have no IPv6. */
+    /** Applies a change, unless the device was deleted or has no IPv6. */
     private static List<String> set(NetworkLink device, Supplier<List<String>> change) {
         try {
             return change.get();

@@ -30,7 +30,7 @@ public final class Sysctls {
     private static final String RESERVED_PORTS = "ipv4/ip_local_reserved_ports";
     private static final Path ROOT = Path.of("/proc/sys/net");
 
-    /** Bytes of a list of reserved ports that has every other one. */
+    /** The read buffer's size, which is enough for a list that reserves every second port. */
     private static final int LONGEST = 200_000;
 
     /** All settings that Weir changes. */
@@ -50,9 +50,9 @@ public final class Sysctls {
     }
 
     /**
-     * Enables forwarding of IPv6 packets from this interface. The kernel forwards only if {@code all} is set, and writing that
-     * changes every interface, so the former values of all are recorded. A forwarding interface no longer takes router
-     * advertisements unless {@code accept_ra} is 2.
+     * Enables forwarding of IPv6 packets from this interface. The kernel forwards only if {@code all} is set. Writing
+     * that setting changes every interface, so the previous value of each is recorded. A forwarding interface ignores
+     * router advertisements unless {@code accept_ra} is 2.
      */
     public List<String> forwardIpv6(String interfaceName) {
         if (!Files.isDirectory(ROOT.resolve("ipv6"))) {
@@ -62,10 +62,10 @@ public final class Sysctls {
             String one = "ipv6/conf/" + interfaceName + "/forwarding";
             boolean forwards = read(ALL_IPV6).equals("1");
             if (forwards && record.others().stream().noneMatch(other -> other.has(KIND, ALL_IPV6))) {
-                return setAlone(List.of(one));
+                return setWhileLocked(List.of(one));
             }
             record.add(forwards ? inherited() : ipv6Interfaces());
-            return setAlone(List.of(ALL_IPV6, one));
+            return setWhileLocked(List.of(ALL_IPV6, one));
         });
     }
 
@@ -84,7 +84,9 @@ public final class Sysctls {
         }
     }
 
-    /** The values before another data path wrote {@code all}. The last data path restores them. */
+    /**
+     * The values from before another data path changed {@code all}. The last data path to be detached restores them.
+     */
     private List<HostRecord.Entry> inherited() {
         return record.others().stream()
                 .flatMap(other -> other.entries(KIND).stream())
@@ -93,8 +95,8 @@ public final class Sysctls {
     }
 
     /**
-     * Allows packets from this interface to loopback addresses. An ARP request for a reply would name the reply's source, and
-     * neighbours ignore one from 127.0.0.1. With {@code arp_announce} it names the interface's address.
+     * Allows packets from this interface to reach loopback addresses. Also sets {@code arp_announce}: otherwise the ARP
+     * request for a reply would have 127.0.0.1 as its sender, and neighbours would ignore it.
      */
     public List<String> routeLocalnet(String interfaceName) {
         String localnet = "ipv4/conf/" + interfaceName + LOCALNET;
@@ -103,9 +105,10 @@ public final class Sysctls {
     }
 
     /**
-     * Restores {@code route_localnet}. Call it before the data path is detached: it drops what others send to loopback addresses.
+     * Restores {@code route_localnet}. Call it before detaching, because the data path is what blocks outside packets
+     * to loopback addresses.
      *
-     * @param interfaceName empty for all
+     * @param interfaceName the interface, or empty for all interfaces
      */
     public List<String> closeLocalnet(Optional<String> interfaceName) {
         return restore(entry -> interfaceName
@@ -114,14 +117,14 @@ public final class Sysctls {
     }
 
     /**
-     * Lets this host be a client of its own VIPs: the kernel takes packets from its own addresses only on the loopback interface,
-     * and after a detour through another one only with these settings: the second one is for replies to 127.0.0.0/8.
+     * Lets this host connect to its own VIPs. Without {@code accept_local}, the kernel drops packets from its own
+     * addresses that were redirected through another interface. {@code route_localnet} is for replies to 127.0.0.0/8.
      */
     public List<String> acceptLocal() {
         return set(List.of("ipv4/conf/" + LOOPBACK + "/accept_local", "ipv4/conf/" + LOOPBACK + LOCALNET));
     }
 
-    /** Whether an interface forwards all families that it has. */
+    /** Whether forwarding is enabled for every address family of an interface. */
     static boolean forwards(String interfaceName) {
         return Stream.of("ipv4", "ipv6")
                 .map(family -> family + "/conf/" + interfaceName + "/forwarding")
@@ -130,8 +133,8 @@ public final class Sysctls {
     }
 
     /**
-     * Lets an interface forward from its creation. For IPv6 it inherits that: switching it on afterwards would make the kernel forget the
-     * default routes that routers have advertised on all interfaces.
+     * Creates an interface with forwarding enabled. IPv6 forwarding is inherited from the default, because enabling it
+     * afterwards would make the kernel drop the advertised default routes of all interfaces.
      */
     static void createForwarding(String interfaceName, Runnable create) {
         HostLock.holding(() -> {
@@ -178,7 +181,7 @@ public final class Sysctls {
                 : List.of();
     }
 
-    /** Whether Weir changes this setting, and it can have had this value: a whole number, or a list of ports. */
+    /** Whether the entry names a setting that Weir changes, and has a valid value: an integer or a list of ports. */
     static boolean isPossible(HostRecord.Entry entry) {
         return entry.subject().equals(RESERVED_PORTS)
                 ? entry.before().matches("[0-9,-]*")
@@ -186,9 +189,9 @@ public final class Sysctls {
     }
 
     /**
-     * Restores all settings that are unchanged since and that no other data path needs, in the order of the changes.
+     * Restores the changed settings that no other data path needs, in the order in which they were changed.
      *
-     * @return the restored settings, one line each
+     * @return one message for each setting
      */
     public List<String> restore() {
         return restore(_ -> true);
@@ -222,10 +225,10 @@ public final class Sysctls {
     }
 
     private List<String> set(List<String> paths) {
-        return HostLock.holding(() -> setAlone(paths));
+        return HostLock.holding(() -> setWhileLocked(paths));
     }
 
-    private List<String> setAlone(List<String> paths) {
+    private List<String> setWhileLocked(List<String> paths) {
         List<String> changed = new ArrayList<>();
         for (String path : paths) {
             if (read(path).equals("1")) {
@@ -256,7 +259,7 @@ public final class Sysctls {
     }
 
     private static String read(String path) {
-        // The kernel gives a setting only to the first read, and Files.readString would ask that for one byte.
+        // The kernel returns a setting only on the first read, and the first read of Files.readString is one byte long.
         try (InputStream setting = Files.newInputStream(ROOT.resolve(path))) {
             byte[] text = new byte[LONGEST];
             return new String(text, 0, Math.max(0, setting.read(text)), StandardCharsets.US_ASCII).strip();
@@ -267,7 +270,7 @@ public final class Sysctls {
 
     private static void write(String path, String value) {
         try {
-            Files.writeString(ROOT.resolve(path), value + "\n"); // without it, an empty value would be no write
+            Files.writeString(ROOT.resolve(path), value + "\n"); // the newline makes an empty value a real write
         } catch (IOException failed) {
             throw refused(path, failed);
         }
@@ -275,6 +278,6 @@ public final class Sysctls {
 
     private static DataplaneException refused(String path, IOException cause) {
         return new DataplaneException(
-                "cannot reach the kernel setting " + text(path) + ": " + cause.getMessage(), 0, cause);
+                "cannot access the kernel setting " + text(path) + ": " + cause.getMessage(), 0, cause);
     }
 }

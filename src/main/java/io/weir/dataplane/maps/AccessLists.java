@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The map {@code access_lists}. A list is written whole before a listener names it, and removed after the last one has left it. So
- * each client meets the old list or the new one, and never a part of either.
+ * The map {@code access_lists}. A list is written completely before a listener refers to it, and removed only when no
+ * listener does. So a client is checked against the old list or the new one, never a partial list.
  */
 final class AccessLists {
     private static final int SCOPE_BITS =
@@ -27,7 +27,7 @@ final class AccessLists {
 
     private final BpfMap map;
 
-    /** The ids of the lists that are written whole. */
+    /** The ids of the completely written lists. */
     private final Set<Long> written = new HashSet<>();
 
     AccessLists(BpfMap map) {
@@ -64,9 +64,9 @@ final class AccessLists {
     }
 
     /**
-     * Removes all other lists.
+     * Removes all lists except the given ones.
      *
-     * @param isComplete whether this process knows of all that the map has
+     * @param isComplete whether this process knows every list in the map; if not, the map is always scanned
      */
     void retain(Set<Long> used, boolean isComplete) {
         if (written.retainAll(used) || !isComplete) {

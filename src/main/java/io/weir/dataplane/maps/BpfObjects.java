@@ -25,8 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The loaded data path: the programs of all objects with one shared set of maps. Does not attach or pin anything. For one thread;
- * another one may close it, which waits for a program that is being loaded. Closing it does not affect attached programs or pins.
+ * The loaded data path: the programs of all objects with one shared set of maps. Does not attach or pin anything, and
+ * closing it does not affect attached programs or pins. Not thread-safe, except for {@link #close}, which waits for
+ * programs that are being loaded.
  */
 public final class BpfObjects implements AutoCloseable {
 
@@ -44,13 +45,15 @@ public final class BpfObjects implements AutoCloseable {
     public static final String HELLO = "weir_hello";
     public static final String TICK = "weir_tick";
 
-    /** An object that is not looked at before one of its programs is asked for: its own maps are large. */
+    /** This object's maps are large, so they are created only when one of its programs is requested. */
     private static final String HELLO_OBJECT = "weir_hello";
 
     private static final String XDP_OBJECT = "weir_xdp";
 
-    /** Objects whose programs are loaded when they are asked for. A host needs few of them or none, and each takes long to verify. */
-    private static final Set<String> BY_NEED = Set.of(XDP_OBJECT, HELLO_OBJECT);
+    /**
+     * The objects whose programs are loaded on demand. A host needs few or none of them, and verifying each is slow.
+     */
+    private static final Set<String> ON_DEMAND = Set.of(XDP_OBJECT, HELLO_OBJECT);
 
     private static final Map<String, List<String>> PROGRAMS = Map.of(
             XDP_OBJECT,
@@ -64,7 +67,7 @@ public final class BpfObjects implements AutoCloseable {
             HELLO_OBJECT,
             List.of(HELLO, TICK));
 
-    /** Runs a TC program that ignores its packet, the smallest that the kernel takes. */
+    /** The input for running a TC program that ignores its packet: the smallest packet that the kernel accepts. */
     public static final TestRun RUN = TestRun.packet(new byte[64]);
 
     private final Map<String, BpfMap> maps = new ConcurrentHashMap<>();
@@ -81,10 +84,10 @@ public final class BpfObjects implements AutoCloseable {
     }
 
     /**
-     * Loads all objects with maps of their own.
+     * Loads all objects with new maps.
      *
-     * @throws KernelException with the verifier's text if the kernel refuses
-     * @throws io.weir.engine.DataplaneException if an object is of another ABI
+     * @throws KernelException with the verifier's log if the kernel refuses a program
+     * @throws io.weir.engine.DataplaneException if an object has a different ABI
      */
     public static BpfObjects load(ObjectFiles files, Sizes sizes) {
         return load(files, sizes, Map.of());
@@ -106,7 +109,7 @@ public final class BpfObjects implements AutoCloseable {
         }
     }
 
-    /** Makes the maps, and returns while the kernel verifies the programs. */
+    /** Creates the maps, and starts loading the programs in the background. */
     public static BpfObjects begin(ObjectFiles files, Sizes sizes, Map<String, BpfMap> existing) {
         BpfObjects objects = new BpfObjects(files, sizes);
         try {
@@ -114,7 +117,7 @@ public final class BpfObjects implements AutoCloseable {
             files.elf().keySet().stream()
                     .filter(object -> !object.equals(HELLO_OBJECT))
                     .forEach(objects::makeMaps);
-            objects.alwaysNeeded().forEach(objects::expect);
+            objects.alwaysNeeded().forEach(objects::preload);
             return objects;
         } catch (RuntimeException failed) {
             objects.close();
@@ -133,13 +136,13 @@ public final class BpfObjects implements AutoCloseable {
 
     public List<String> alwaysNeeded() {
         return files.elf().keySet().stream()
-                .filter(object -> !BY_NEED.contains(object))
+                .filter(object -> !ON_DEMAND.contains(object))
                 .flatMap(object -> programs(object).stream())
                 .filter(program -> !program.equals(EXPLAIN))
                 .toList();
     }
 
-    /** The map with this name in {@code bpf/abi/maps.h}. Closed with this object. */
+    /** Returns the map with this name. It is closed with this object. */
     public BpfMap map(String name) {
         BpfMap map = maps.get(name);
         if (map == null) {
@@ -154,24 +157,24 @@ public final class BpfObjects implements AutoCloseable {
     }
 
     /**
-     * The program with this name. Closed with this object.
+     * Returns the program with this name, and loads it if necessary. It is closed with this object.
      *
-     * @throws KernelException with the verifier's text if the program is loaded now and the kernel refuses it
-     * @throws IllegalStateException if this is closed: a program loaded then would have maps of its own, which nobody fills
+     * @throws KernelException with the verifier's log if the kernel refuses the program
+     * @throws IllegalStateException if this object is closed, because the program would get new, empty maps
      */
     public synchronized BpfProgram program(String name) {
         try {
             return verification(name).program();
         } catch (KernelException refused) {
-            programs.remove(name); // memory may be there the next time
+            programs.remove(name); // retry next time, when there may be enough memory
             throw refused;
         }
     }
 
     /**
-     * Loads a program, and tells why this kernel will never run it, with what to do. It is not offered to the kernel again.
+     * Loads a program. If this kernel cannot run it, returns an explanation with a remedy, and caches that result.
      *
-     * @throws KernelException if it fails for another reason, such as missing memory
+     * @throws KernelException if loading fails for another reason, such as lack of memory
      */
     public synchronized Optional<String> refusal(String name) {
         if (!refusals.containsKey(name)) {
@@ -186,14 +189,14 @@ public final class BpfObjects implements AutoCloseable {
         return Optional.ofNullable(refusals.get(name));
     }
 
-    /** Begins to load a program that will be asked for, and does not wait. {@link #program} tells whether the kernel refused it. */
-    public synchronized void expect(String name) {
+    /** Starts loading a program in the background. {@link #program} waits for the result. */
+    public synchronized void preload(String name) {
         verification(name);
     }
 
     private Verification verification(String name) {
         if (isClosed) {
-            throw new IllegalStateException("the data path is closed, so program " + name + " is not there");
+            throw new IllegalStateException("cannot load program " + name + ": the data path is closed");
         }
         return programs.computeIfAbsent(name, _ -> {
             String object = files.elf().keySet().stream()
@@ -207,9 +210,9 @@ public final class BpfObjects implements AutoCloseable {
     }
 
     /**
-     * Starts the timer for expiry. Needed after every load, because the timer keeps the old program.
+     * Starts the expiry timer. Call it after every load, because a running timer keeps the old program.
      *
-     * @throws KernelException if the kernel does not start it
+     * @throws KernelException if the timer cannot be started
      */
     public void startExpiry() {
         BpfProgram program = program(EXPIRE);
@@ -220,7 +223,7 @@ public final class BpfObjects implements AutoCloseable {
         return PROGRAMS.getOrDefault(object, List.of());
     }
 
-    /** Makes the object's maps, as far as they are not there yet. Its programs are loaded apart, and share only these. */
+    /** Creates the object's missing maps. Its programs are loaded separately and share these maps. */
     private void makeMaps(String object) {
         List<Btf.MapDeclaration> declared = declarations.computeIfAbsent(object, _ -> {
             Btf types = Btf.ofObject(Objects.requireNonNull(files.elf().get(object)));
@@ -239,7 +242,10 @@ public final class BpfObjects implements AutoCloseable {
         }
     }
 
-    /** Loads an object with one of its programs or none, and takes from it what is to stay. */
+    /**
+     * Loads an object with at most one of its programs. {@code take} extracts the handles to keep before the object is
+     * closed.
+     */
     private <T> T load(String name, Optional<String> wanted, Function<BpfObject, T> take) {
         byte[] elf = Objects.requireNonNull(files.elf().get(name));
         try {

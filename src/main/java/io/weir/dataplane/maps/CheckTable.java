@@ -12,13 +12,13 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.Optional;
 
-/** The map {@code checks}, see {@code bpf/output/check.h}. For any thread. */
+/** The map {@code checks}, see {@code bpf/output/check.h}. Thread-safe. */
 public record CheckTable(BpfMap checks) {
 
     /**
-     * Sends the next connection from this port to the target as a client's packets to the VIP would go.
+     * Makes the next connection from this local port reach the target the way a client's packets to the VIP would.
      *
-     * @param client the address that the target answers, if its own is not of the VIP's family
+     * @param client the address that the target replies to, if the target and the VIP have different address families
      */
     public void put(
             int ownPort, Endpoint target, IpAddress vip, DirectReturn directReturn, Optional<IpAddress> client) {

@@ -38,12 +38,12 @@ public final class ConfigTables implements AutoCloseable {
     /** Whether a listener has been written or removed since {@link #tidy}. */
     private boolean mayHaveUnused;
 
-    /** @param maps the maps by name; the caller closes them */
+    /** @param maps looks up a map by name; the caller closes the maps */
     public ConfigTables(Function<String, BpfMap> maps) {
         this(maps, Set::of);
     }
 
-    /** @param sourcesOfFlows the numbers of the source addresses that flows have */
+    /** @param sourcesOfFlows supplies the numbers of the source addresses that flows use */
     public ConfigTables(Function<String, BpfMap> maps, Supplier<Set<Integer>> sourcesOfFlows) {
         this.sources = new SourceTable(maps, () -> usedSources(sourcesOfFlows.get()));
         this.targets = new TargetTable(
@@ -76,10 +76,10 @@ public final class ConfigTables implements AutoCloseable {
     }
 
     /**
-     * Writes what follows from other maps: the addresses of targets, and the filter of VIPs, unless an earlier process has. Only for
-     * the process that writes the maps.
+     * Writes the derived data: the targets' addresses, and the VIP filter unless an earlier process has written it.
+     * Only the process that owns the maps may call this.
      *
-     * @param addFlows adds the VIPs of the flows in the table to a new filter, because flows outlive their listeners
+     * @param addFlows adds the VIPs of existing flows to a new filter, because flows outlive their listeners
      */
     public void begin(Consumer<VipFilter> addFlows) {
         guards.begin(targets.read());
@@ -97,7 +97,7 @@ public final class ConfigTables implements AutoCloseable {
         }
     }
 
-    /** Removes what no listener uses any more. Call it after the writes of a change. */
+    /** Removes unused access lists and proxy options. Call it after the writes of a change. */
     public void tidy() {
         if (mayHaveUnused && (access.hasAny() || proxies.hasAny())) {
             removeUnused(true);
@@ -156,7 +156,7 @@ public final class ConfigTables implements AutoCloseable {
                 settings.parameters(jiffies).with(guards.links(), loads.limits(), retiring.read()));
     }
 
-    /** Carries out a write to a map. Ignores {@link Write.Attach} and {@link Write.Detach}. */
+    /** Applies a write to the maps. {@link Write.Attach} and {@link Write.Detach} are not allowed. */
     public void apply(Write write) {
         switch (write) {
             case Write.PutTarget put -> {
@@ -195,7 +195,8 @@ public final class ConfigTables implements AutoCloseable {
                 loads.putLimits(put.parameters().maxConnections());
                 settings.write(put.parameters(), jiffies);
             }
-            case Write.Attach _, Write.Detach _ -> throw new IllegalArgumentException(write + " is about no map");
+            case Write.Attach _, Write.Detach _ ->
+                throw new IllegalArgumentException(write + " is not a write to a map");
         }
     }
 

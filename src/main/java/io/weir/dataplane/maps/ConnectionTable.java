@@ -11,12 +11,12 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * The maps {@code connections} and {@code failure_counts}, which programs fill: counts for each proxy and target. Counts of removed ones are deleted in one
- * walk for many of them, and always before an index is reused.
+ * Cleans up the maps {@code connections} and {@code failure_counts}, in which the programs count by proxy and target.
+ * The counts of removed proxies and targets are deleted in batches, and always before an index is reused.
  */
 final class ConnectionTable {
 
-    /** A walk over a full map takes tens of milliseconds. */
+    /** The number of removals that triggers a cleanup. Scanning a full map takes tens of milliseconds. */
     private static final int GONE_BEFORE_A_WALK = 256;
 
     private final BpfMap connections;
@@ -27,7 +27,10 @@ final class ConnectionTable {
     /** Starts at 1, because something may have been removed while no process ran. */
     private int gone = 1;
 
-    /** @param proxies the numbers in use, at each call; the same for targets */
+    /**
+     * @param proxies supplies the proxy numbers in use
+     * @param targets supplies the target indices in use
+     */
     ConnectionTable(
             BpfMap connections, BpfMap failures, Supplier<Set<Integer>> proxies, Supplier<Set<Integer>> targets) {
         this.connections = connections;
@@ -36,7 +39,7 @@ final class ConnectionTable {
         this.targets = targets;
     }
 
-    /** A proxy or a target was removed. */
+    /** Notes that a proxy or a target was removed. */
     void noteGone() {
         gone++;
         if (gone >= GONE_BEFORE_A_WALK) {
@@ -56,7 +59,7 @@ final class ConnectionTable {
             connections.forEach((key, value) -> {
                 boolean gone = !knownProxies.contains(TargetAbi.ConnectionKey.PROXY.getInt(key))
                         || !knownTargets.contains(TargetAbi.ConnectionKey.TARGET.getInt(key));
-                // Connections that still exist are counted here when they end.
+                // Keep the entry while it has connections, because their ends are counted in it.
                 if (gone
                         && Counters.sum(connections, value, TargetAbi.ConnectionCounts.ACTIVE, 0) <= 0
                         && Counters.sum(connections, value, TargetAbi.ConnectionCounts.OPEN, 0) <= 0) {

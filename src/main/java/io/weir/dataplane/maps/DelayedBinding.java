@@ -22,12 +22,14 @@ public final class DelayedBinding {
     private DelayedBinding() {}
 
     /**
-     * Loads the program with its maps, and lets the others jump to it. A secret that is there stays: clients hold cookies of it.
+     * Loads the program with its maps, and enables the tail call to it. An existing secret is kept, because clients
+     * hold SYN cookies made with it.
      *
-     * <p>If the kernel refuses the program, the others drop the packets that they would hand to it, so that no client reaches the
-     * targets of another name. The program of an earlier version cannot stay, because the scratch memory may have changed.
+     * <p>If the kernel refuses the program, packets for it are dropped, so that no client reaches the targets of
+     * another name. The program of an earlier version cannot be kept, because the layout of the scratch memory may have
+     * changed.
      *
-     * @return why the kernel refuses the program
+     * @return the reason if the kernel refuses the program
      * @throws io.weir.linux.KernelException if loading fails for another reason
      */
     public static Optional<String> start(BpfObjects objects) {
@@ -50,8 +52,8 @@ public final class DelayedBinding {
         }
     }
 
-    /** @param interfaceIndex by which the tick goes round; 0 if there is none */
-    public static void tickBy(BpfObjects objects, int interfaceIndex) {
+    /** @param interfaceIndex the interface that loops the tick packet, or 0 if there is none */
+    public static void writeTickInterface(BpfObjects objects, int interfaceIndex) {
         BpfMap map = objects.map(MapShape.HELLO_STATE);
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment state = map.element(arena);

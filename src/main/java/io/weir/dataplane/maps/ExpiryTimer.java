@@ -7,12 +7,12 @@ import java.util.function.IntSupplier;
 import java.util.function.LongConsumer;
 
 /**
- * Starts the kernel's expiry timer. The program that starts it cannot wait, so it fails if memory for a new timer is not
- * available at once, or if the timer is running on another CPU. Both are temporary and tried again. Other errors are not.
+ * Starts the expiry timer in the kernel. The BPF program that starts it cannot block, so it fails if memory is not
+ * immediately available or the timer is running on another CPU. These temporary errors are retried.
  */
 final class ExpiryTimer {
 
-    private static final Set<Integer> PASSING = Set.of(Errno.EAGAIN, Errno.ENOMEM, Errno.EBUSY);
+    private static final Set<Integer> TEMPORARY = Set.of(Errno.EAGAIN, Errno.ENOMEM, Errno.EBUSY);
     private static final long FIRST_PAUSE_NANOS = 1_000_000L;
 
     /** Each pause is twice as long as the previous one: two seconds in total. */
@@ -29,7 +29,7 @@ final class ExpiryTimer {
      */
     static void start(IntSupplier arm, LongConsumer pause) {
         int error = arm.getAsInt();
-        for (int attempt = 1; PASSING.contains(error) && attempt < ATTEMPTS; attempt++) {
+        for (int attempt = 1; TEMPORARY.contains(error) && attempt < ATTEMPTS; attempt++) {
             pause.accept(FIRST_PAUSE_NANOS << (attempt - 1));
             error = arm.getAsInt();
         }

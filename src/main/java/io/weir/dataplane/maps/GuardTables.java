@@ -15,7 +15,10 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 
-/** The maps {@code target_hosts} and {@code client_links}: which addresses the data path protects, and from whom. */
+/**
+ * The maps {@code target_hosts} and {@code client_links}: the protected target addresses, and the client-facing
+ * interfaces on which they are blocked.
+ */
 public final class GuardTables {
 
     private final BpfMap hosts;
@@ -24,7 +27,7 @@ public final class GuardTables {
     /** The address of each target, by index. */
     private final Map<Integer, IpAddress> targets = new HashMap<>();
 
-    /** The number of targets with an address. */
+    /** The number of targets that use each address. */
     private final Map<IpAddress, Integer> uses = new HashMap<>();
 
     public GuardTables(BpfMap hosts, BpfMap links) {
@@ -40,7 +43,7 @@ public final class GuardTables {
         delete(present);
     }
 
-    /** Each map is written before it is noted here: after a refusal of the kernel, the same call tries again. */
+    /** Writes the map before updating the fields, so that the call can be retried after a kernel error. */
     void put(int index, Endpoint endpoint) {
         IpAddress address = endpoint.address();
         if (address.equals(targets.get(index))) {
@@ -81,7 +84,7 @@ public final class GuardTables {
         return found;
     }
 
-    /** The interfaces by which clients come. */
+    /** Returns the indices of the client-facing interfaces. */
     Set<Integer> links() {
         Set<Integer> found = new HashSet<>();
         links.forEach((key, _) -> found.add(key.get(JAVA_INT, 0)));

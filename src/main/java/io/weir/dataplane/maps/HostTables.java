@@ -28,7 +28,7 @@ public final class HostTables {
 
     private static final byte[] PRESENT = {1, 0, 0, 0};
 
-    /** How long a card that refused XDP frames gets none. Doubled after each refusal. */
+    /** How long redirects to a NIC are suspended after it refused XDP frames. The time doubles with each refusal. */
     private static final Duration REFUSED = Duration.ofMinutes(1);
 
     private static final int MOST_DOUBLINGS = 10;
@@ -40,7 +40,7 @@ public final class HostTables {
     private final BpfMap addresses;
     private final BpfMap settings;
 
-    /** @param until System.nanoTime() */
+    /** @param until the end of the suspension, by {@link System#nanoTime} */
     private record Refusal(long until, int times) {}
 
     public HostTables(Function<String, BpfMap> maps) {
@@ -51,10 +51,10 @@ public final class HostTables {
     }
 
     /**
-     * Updates the maps to the present interfaces and addresses.
+     * Updates the maps to match the current interfaces and addresses.
      *
-     * @param attached names of interfaces on which the data path is attached
-     * @param ours interfaces that run our XDP program
+     * @param attached the interfaces that the data path is attached to
+     * @param ours the interfaces that run Weir's XDP program
      */
     public void refresh(Set<String> attached, Set<String> ours) {
         HostLinks host = HostLinks.read();
@@ -65,13 +65,13 @@ public final class HostTables {
         writeAddresses();
     }
 
-    /** Stops XDP frames to an interface. */
-    public void withhold(String name) {
+    /** Stops XDP redirects to an interface. */
+    public void stopRedirects(String name) {
         HostLinks host = HostLinks.read();
         host.named(name).ifPresent(link -> {
             try (Arena arena = Arena.ofConfined()) {
                 int flags = host.flags(link) & ~NodeAbi.LINK_REDIRECT;
-                links.update(arena.allocateFrom(JAVA_INT, link.index()), noted(host, link, flags, arena));
+                links.update(arena.allocateFrom(JAVA_INT, link.index()), linkValue(host, link, flags, arena));
             }
         });
     }
@@ -84,14 +84,14 @@ public final class HostTables {
                         | (isOurs(host, link, ours) ? NodeAbi.LINK_OURS : 0)
                         | (attached.contains(link.name()) ? NodeAbi.LINK_TRANSLATES : 0);
                 flags = isRefusing(index) ? flags & ~NodeAbi.LINK_REDIRECT : flags;
-                wanted.put(key(arena.allocateFrom(JAVA_INT, index)), bytes(noted(host, link, flags, arena)));
+                wanted.put(key(arena.allocateFrom(JAVA_INT, index)), bytes(linkValue(host, link, flags, arena)));
             });
         }
         replace(links, wanted);
     }
 
     /** Returns the value to write and remembers it for {@link #isRefusing}. */
-    private MemorySegment noted(HostLinks host, NetworkLink link, int flags, Arena arena) {
+    private MemorySegment linkValue(HostLinks host, NetworkLink link, int flags, Arena arena) {
         MemorySegment value = NodeAbi.Link.LAYOUT.allocate(arena);
         written.put(link.index(), flags);
         NodeAbi.Link.FLAGS.set(value, flags);
@@ -99,7 +99,7 @@ public final class HostTables {
         return value;
     }
 
-    /** Whether the card refused frames: then {@code weir_lost} has cleared its flag. */
+    /** Whether redirects to the NIC are suspended. {@code weir_lost} reports a refusal by clearing the NIC's flag. */
     private boolean isRefusing(int index) {
         long now = System.nanoTime();
         boolean hadFlag = (written.getOrDefault(index, 0) & NodeAbi.LINK_REDIRECT) != 0;
@@ -165,9 +165,9 @@ public final class HostTables {
     }
 
     /**
-     * Writes the map {@code server_macs}, see {@code bpf/endpoint.h}. For any thread.
+     * Writes the map {@code server_macs}, see {@code bpf/endpoint.h}. Thread-safe.
      *
-     * @param macs by VIP, the MAC addresses of its servers on other hosts, six bytes each
+     * @param macs for each VIP, the six-byte MAC addresses of its servers on other hosts
      */
     public static void writeServerMacs(BpfMap map, Map<IpAddress, List<byte[]>> macs) {
         Map<ByteBuffer, byte[]> wanted = new HashMap<>();
@@ -184,7 +184,7 @@ public final class HostTables {
         replace(map, wanted);
     }
 
-    /** Writes present entries before it deletes old ones, so that no packet misses one. */
+    /** Writes the new entries before deleting the old ones, so that no lookup fails in between. */
     private static void replace(BpfMap map, Map<ByteBuffer, byte[]> wanted) {
         List<ByteBuffer> gone = new ArrayList<>();
         map.forEach((key, _) -> {

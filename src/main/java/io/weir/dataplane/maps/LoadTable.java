@@ -9,7 +9,9 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 
-/** The map {@code loads}, mapped into memory, so that a limit is written without touching the counts beside it. */
+/**
+ * The map {@code loads}. It is memory-mapped, so that a limit can be written without overwriting the adjacent counts.
+ */
 public final class LoadTable implements TargetLoads, AutoCloseable {
     private final MappedArray loads;
     private Set<Integer> limited = Set.of();

@@ -9,18 +9,19 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The map {@code members}, see {@code bpf/select/members.h}. The list of a Maglev table has two counts, then its active targets, then
- * the draining ones that keep their UDP flows. If there is room, the weights of the active ones follow.
+ * The map {@code members}, see {@code bpf/select/members.h}. The list for a Maglev table has two counts, then the
+ * active targets, then the draining targets that keep their UDP flows. If there is room, the weights of the active
+ * targets follow.
  */
 final class MemberLists implements AutoCloseable {
 
-    /** A list has this part of the places of its table. */
+    /** A list has one entry for every 16 slots of its table. */
     private static final int SHARE = 16;
 
-    /** The data path looks through smaller tables. */
+    /** Smaller tables have no list, because the data path scans them directly. */
     private static final int LEAST = 4 * SHARE;
 
-    /** Instead of the number of targets, if the list has no room for them. */
+    /** Replaces the number of targets if they do not fit into the list. */
     private static final int UNLISTED = 0xffff;
 
     private final MappedArray members;
@@ -29,7 +30,7 @@ final class MemberLists implements AutoCloseable {
         this.members = members;
     }
 
-    /** Before a group uses the table. */
+    /** Writes the list of a table. Call it before a group uses the table. */
     void put(Image.Slice slice, Image.Slots contents) {
         if (slice.size() < LEAST) {
             return;
@@ -57,7 +58,7 @@ final class MemberLists implements AutoCloseable {
         }
     }
 
-    /** The numbers of slots, scaled to 16 bits. */
+    /** Returns each target's number of slots, scaled to 16 bits. */
     private static short[] weights(BitSet targets, int[] slots) {
         int divisor = Math.ceilDiv(Arrays.stream(slots).max().orElseThrow(), UNLISTED);
         ShortBuffer weights = ShortBuffer.allocate(targets.cardinality());
@@ -65,7 +66,7 @@ final class MemberLists implements AutoCloseable {
         return weights.array();
     }
 
-    /** The targets of a table that have no slot. */
+    /** Returns the draining targets of a table, which have no slots. */
     List<Integer> staying(Image.Slice slice) {
         if (slice.size() < LEAST || read(first(slice)) == UNLISTED) {
             return List.of();

@@ -11,14 +11,17 @@ import java.lang.foreign.Arena;
 import java.util.Map;
 import java.util.Objects;
 
-/** The index of source ports, see {@code bpf/flow/port_index.h}. It is made when it is first needed, and stays with its flow table. */
+/**
+ * The index of source ports, see {@code bpf/flow/port_index.h}. It is created on demand, and replaced only together
+ * with the flow table.
+ */
 public final class PortIndex {
 
     public static final int SET_BYTES = Layout.of("port_set").size();
 
     private PortIndex() {}
 
-    /** Whether these maps have an index. It is not opened, because that would take {@code CAP_SYS_ADMIN}. */
+    /** Whether these maps have an index. The index is not opened, because that would require {@code CAP_SYS_ADMIN}. */
     public static boolean exists(Map<String, BpfMap> maps) {
         BpfMap holder = maps.get(MapShape.PORT_INDEX);
         try (Arena arena = Arena.ofConfined()) {
@@ -26,7 +29,7 @@ public final class PortIndex {
         }
     }
 
-    /** Makes the index unless there is one, and tells the data path of it. */
+    /** Creates the index unless it exists, and enables it in the settings. */
     public static void create(Map<String, BpfMap> maps, Sizes sizes) {
         if (!exists(maps)) {
             try (Arena arena = Arena.ofConfined();

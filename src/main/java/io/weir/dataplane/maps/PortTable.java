@@ -6,7 +6,7 @@ import io.weir.linux.bpf.MappedArray;
 import java.util.HashMap;
 import java.util.Map;
 
-/** The map {@code ports}, in memory: four bits a port, sixteen ports a word. */
+/** The memory-mapped map {@code ports}, with four bits per port and sixteen ports per word. */
 final class PortTable implements AutoCloseable {
 
     private static final long BITS = (1L << ServiceAbi.PORT_BITS) - 1;
@@ -23,7 +23,7 @@ final class PortTable implements AutoCloseable {
         words.writeLong(word, 0, words.readLong(word, 0) & ~(BITS << shift) | (bits & BITS) << shift);
     }
 
-    /** Ports that have bits. */
+    /** Returns the bits of every port that has any set. */
     Map<Integer, Integer> read() {
         Map<Integer, Integer> found = new HashMap<>();
         for (int word = 0; word < words.entries(); word++) {

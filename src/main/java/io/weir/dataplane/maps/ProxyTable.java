@@ -12,7 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** The map {@code proxy_options}, which repeats a part of each listener under its proxy's number. */
+/** The map {@code proxy_options}: a copy of the listeners' timeouts and persistence settings, keyed by proxy number. */
 final class ProxyTable {
     private final BpfMap map;
     private final SettingsTable settings;

@@ -42,7 +42,7 @@ final class ServiceTable {
     private final SourceTable sources;
     private final Supplier<IntFunction<IpAddress>> addresses;
 
-    /** @param addresses makes a reader of source addresses by their numbers */
+    /** @param addresses supplies a lookup from source number to address */
     ServiceTable(
             BpfMap services,
             BpfMap ranges,

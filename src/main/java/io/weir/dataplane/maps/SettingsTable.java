@@ -22,7 +22,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/** The element of the map {@code settings}, mapped into memory. Each field is written atomically while packets pass. */
+/**
+ * The only element of the map {@code settings}, memory-mapped. Each field is written atomically, because packets read
+ * it concurrently.
+ */
 public final class SettingsTable implements AutoCloseable {
 
     /** How long idle flows are remembered while there is room, as RFC 5382 (REQ-5) and RFC 4787 (REQ-5) ask of a NAT. */
@@ -37,9 +40,10 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Writes what the data path needs before its first packet.
+     * Writes the settings that the data path needs before its first packet.
      *
-     * @param buckets of the flow table, which may have been made for other sizes: then its limits stay
+     * @param buckets the flow table's actual number of buckets. If it does not match the sizes, the existing limits are
+     *     kept
      */
     public void begin(Jiffies jiffies, Sizes sizes, int buckets) {
         write(NodeAbi.Settings.HZ, jiffies.hz());
@@ -70,16 +74,16 @@ public final class SettingsTable implements AutoCloseable {
         write(NodeAbi.Settings.HIGH_WATERMARK, flows);
     }
 
-    /** Where flows stand in the table. */
     FlowBuckets places() {
         return new FlowBuckets(
                 (int) read(NodeAbi.Settings.BUCKETS), memory.readLong(0, NodeAbi.Settings.TABLE_KEY.offset()));
     }
 
     /**
-     * Pauses expiry for {@link NodeAbi#EXPIRY_PAUSE_SECONDS}, unless it is resumed earlier. Expiry ignores longer pauses.
+     * Pauses expiry for {@link NodeAbi#EXPIRY_PAUSE_SECONDS}, unless it is resumed earlier. Expiry ignores longer
+     * pauses.
      *
-     * @param now jiffies
+     * @param now the current time in jiffies
      */
     public void pauseExpiry(long now, Jiffies jiffies) {
         write(
@@ -87,7 +91,7 @@ public final class SettingsTable implements AutoCloseable {
                 now + (long) NodeAbi.EXPIRY_PAUSE_SECONDS * jiffies.hz() - 1 | 1); // never 0
     }
 
-    /** @param jiffies 0 ends the trace */
+    /** @param jiffies the time at which tracing stops, or 0 to stop it now */
     public void traceUntil(long jiffies) {
         write(NodeAbi.Settings.TRACE_UNTIL, jiffies);
     }
@@ -101,7 +105,7 @@ public final class SettingsTable implements AutoCloseable {
         write(NodeAbi.Settings.EXPIRY_PAUSED_UNTIL, 0);
     }
 
-    /** The clock that an earlier process measured, if there was one. */
+    /** Returns the tick rate that {@link #begin} stored, in this process or an earlier one. */
     public Jiffies jiffies() {
         return new Jiffies((int) Math.max(1, read(NodeAbi.Settings.HZ)));
     }
@@ -135,7 +139,10 @@ public final class SettingsTable implements AutoCloseable {
         write(NodeAbi.Settings.SEED, parameters.seed());
     }
 
-    /** Without the guarded and retiring interfaces and the limits of targets, which are in maps of their own. */
+    /**
+     * Reads the parameters, except for the guarded and retiring interfaces and the targets' limits, which are in other
+     * maps.
+     */
     public Image.Parameters parameters(Jiffies jiffies) {
         long flags = read(NodeAbi.Settings.FLAGS);
         return new Image.Parameters(
@@ -195,8 +202,8 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * @param special a bit for each interface that needs a lookup
-     * @param slots destination MACs; see {@link io.weir.dataplane.host.HostLinks#localMacs}
+     * @param special a bit mask of the interfaces that need a lookup in the map {@code links}
+     * @param slots the cached destination MACs, see {@link io.weir.dataplane.host.HostLinks#localMacs}
      */
     void writeLinks(int special, long[] slots) {
         write(NodeAbi.Settings.SPECIAL_INTERFACES, special);
@@ -224,13 +231,13 @@ public final class SettingsTable implements AutoCloseable {
         return read(NodeAbi.Settings.PORT_SETS) != 0;
     }
 
-    /** Source ports are so many from the first one on, and 1024 follows 65535. */
+    /** Sets the range of source ports. The range wraps around from 65535 to 1024. */
     public void writeSourcePorts(int first, int count) {
         write(NodeAbi.Settings.PORTS_FIRST, first);
         write(NodeAbi.Settings.PORTS_COUNT, count);
     }
 
-    /** This node gives out the source ports that leave this remainder when they are divided by the number of shares. */
+    /** Restricts this node to the source ports for which {@code port % shares == share}. */
     public void writePortShare(int share, int shares) {
         write(NodeAbi.Settings.PORT_SHARE, share);
         write(NodeAbi.Settings.PORT_SHARES, shares);
@@ -245,17 +252,15 @@ public final class SettingsTable implements AutoCloseable {
         write(NodeAbi.Settings.ROUTE_INTERFACE, interfaceIndex);
     }
 
-    /** The address of a removed listener or source stays in the filter, because its flows go on. */
+    /** An address stays in the filter after its listener or source is removed, because its flows continue. */
     void addToVipFilter(Optional<IpAddress> address) {
-        synchronized (
-                SettingsTable.class) { // replication adds the source addresses of peers, through a table of its own
+        synchronized (SettingsTable.class) { // replication adds peers' source addresses through another instance
             VipFilter filter = vipFilter();
             filter.add(address);
             write(filter);
         }
     }
 
-    /** The present filter of VIPs. */
     VipFilter vipFilter() {
         return VipFilter.ofWords(IntStream.range(0, NodeAbi.Settings.NO_VIPS.count())
                 .map(word -> memory.readInt(0, noVips(word)))

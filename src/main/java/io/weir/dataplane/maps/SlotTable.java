@@ -8,10 +8,10 @@ import io.weir.model.IpAddress;
 import java.util.HashMap;
 import java.util.Map;
 
-/** The maps {@code slots}, {@code members} and {@code groups}, all in memory. */
+/** The memory-mapped maps {@code slots}, {@code members} and {@code groups}. */
 final class SlotTable implements AutoCloseable {
 
-    /** Of two bytes each, as in {@code bpf/abi/maps.h}. */
+    /** An element of the map holds four slots of two bytes each. */
     private static final int SLOTS_IN_WORD = 4;
 
     private final MappedArray slots;

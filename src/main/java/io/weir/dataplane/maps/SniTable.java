@@ -23,7 +23,7 @@ final class SniTable {
     /** True at first, because an earlier process may have died after it removed a listener. */
     private boolean mayHaveOrphans = true;
 
-    /** @param proxies the numbers that have a listener, at each call */
+    /** @param proxies supplies the numbers of the proxies that have a listener */
     SniTable(BpfMap routes, BpfMap counts, Supplier<Set<Integer>> proxies) {
         this.routes = routes;
         this.counts = counts;
@@ -52,7 +52,9 @@ final class SniTable {
         return found;
     }
 
-    /** A change removes all its listeners before their routes, so one walk at the next route serves them all. */
+    /**
+     * A change removes all its listeners before their routes, so one cleanup at the next route write covers them all.
+     */
     void noteListenerGone() {
         mayHaveOrphans = true;
     }

@@ -25,8 +25,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * The map {@code sources}. A record has room for one byte, so flows, listeners and targets name a source address by its number here.
- * Numbers differ from node to node. This class is thread-safe.
+ * The map {@code sources}. A flow record has only one byte for its source address, so flows, listeners and targets
+ * refer to an address by its number in this map. Numbers differ from node to node. Thread-safe.
  */
 public final class SourceTable {
 
@@ -40,8 +40,8 @@ public final class SourceTable {
     private final long[] handedOut = new long[FlowAbi.SOURCE_VIP];
 
     /**
-     * @param maps the maps by name; the caller closes them
-     * @param used the numbers that any flow, listener or target has; asked only when all are given out
+     * @param maps looks up a map by name; the caller closes the maps
+     * @param used supplies the numbers that flows, listeners and targets use; called only when no number is free
      */
     public SourceTable(Function<String, BpfMap> maps, Supplier<Set<Integer>> used) {
         this.sources = maps.apply(MapShape.SOURCES);

@@ -62,10 +62,10 @@ public final class TargetTable {
     }
 
     /**
-     * Says how this host reaches a target, for flows whose source is translated.
+     * Stores how this host reaches a target, for flows with source NAT.
      *
      * @param source the number of this host's address on the route
-     * @param networkBits the prefix length of the target's network; 0 if this host is not in it
+     * @param networkBits the prefix length of the target's network, or 0 if this host is not in that network
      */
     public void putRoute(int index, int source, int networkBits) {
         try (Arena arena = Arena.ofConfined()) {
@@ -96,7 +96,7 @@ public final class TargetTable {
         }
     }
 
-    /** Index to endpoint. */
+    /** Returns all targets by index. */
     public Map<Integer, Endpoint> read() {
         Map<Integer, Endpoint> found = new HashMap<>();
         targets.forEach((key, value) ->

@@ -5,18 +5,21 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 
-/** A program that is loaded on a thread of its own. The kernel verifies on the caller's processor, and several programs at once. */
+/**
+ * Loads a program on its own thread. The kernel's verifier runs on the calling thread, so this verifies several
+ * programs in parallel.
+ */
 final class Verification implements AutoCloseable {
 
     private final CompletableFuture<BpfProgram> loaded;
 
-    /** A new thread has the capabilities of the caller's, which one of a pool may not have. */
+    /** Uses a new thread, because it inherits the caller's capabilities and a pooled thread may lack them. */
     Verification(Supplier<BpfProgram> load) {
         this.loaded = CompletableFuture.supplyAsync(
                 load, Thread.ofPlatform().name("weir-verify").daemon()::start);
     }
 
-    /** Waits for the program, and throws what loading threw. */
+    /** Waits for the program, and rethrows any exception from loading it. */
     BpfProgram program() {
         try {
             return loaded.join();
@@ -25,7 +28,7 @@ final class Verification implements AutoCloseable {
         }
     }
 
-    /** Waits too: the thread uses the descriptors of maps, which are closed next. */
+    /** Waits for the thread first, because it uses map descriptors that are closed next. */
     @Override
     public void close() {
         if (loaded.handle((_, failed) -> failed == null).join()) {

@@ -9,17 +9,17 @@ import io.weir.dataplane.flows.FlowCommandCodec;
 import io.weir.model.Flow;
 
 /**
- * A flow of an earlier data path. Numbers of states and flags mean the same in all versions.
+ * A flow read from an earlier data path. States and flags have the same numbers in all versions.
  *
- * @param protocol its number
- * @param flags bits of {@code enum flow_flag}
- * @param answered of a half-open flow, as in {@code struct flow}
- * @param proxy number of the listener
- * @param index of the target
- * @param acknowledgment as in {@code struct flow}
- * @param scales as in {@code struct flow}: not 0 if the flow is spliced
- * @param seen when the last packet came, in jiffies
- * @param created when it was confirmed, or began, in jiffies
+ * @param protocol the IP protocol number
+ * @param flags the bits of {@code enum flow_flag}
+ * @param answered the field {@code answered} of {@code struct flow}, for a half-open flow
+ * @param proxy the proxy's number
+ * @param index the target's index
+ * @param acknowledgment the field {@code acknowledgment} of {@code struct flow}
+ * @param scales the window scales of a spliced flow, otherwise 0
+ * @param seen the time of the last packet, in jiffies
+ * @param created the time when the flow was confirmed, or began if it is half-open, in jiffies
  */
 public record EarlierFlow(
         Flow.Peer client,
@@ -56,31 +56,31 @@ public record EarlierFlow(
     public static final Flow.Totals UNCOUNTED = new Flow.Totals(0, 0, 0, 0);
 
     /**
-     * Writes the order to adopt it.
+     * Writes the command that makes the new data path adopt this flow.
      *
-     * @param as the state that it gets
-     * @param now jiffies
+     * @param as the state to give the flow
+     * @param now the current time in jiffies
      */
-    void write(byte[] order, FlowState as, long now) {
-        FlowCommandCodec.writeEnds(order, client, vip, target, protocol);
-        FlowCommandAbi.FlowOrder.WORK.set(order, FlowCommandAbi.ORDER_ADOPT);
-        FlowCommandAbi.FlowOrder.AGE.set(order, Jiffies.elapsed(created, now));
-        FlowCommandAbi.FlowOrder.IDLE.set(order, Jiffies.elapsed(seen, now));
-        FlowCommandAbi.FlowOrder.proxy(order, proxy);
-        FlowCommandAbi.FlowOrder.STATE.set(order, as.ordinal());
-        FlowCommandAbi.FlowOrder.FLAGS.set(order, flags);
-        FlowCommandAbi.FlowOrder.ANSWERED.set(order, answered);
-        FlowCommandAbi.FlowOrder.INDEX.set(order, index);
-        FlowCommandAbi.FlowOrder.ACKNOWLEDGMENT.set(order, acknowledgment);
-        FlowCommandAbi.FlowOrder.SCALES.set(order, scales);
-        FlowCommandAbi.FlowOrder.MODE.set(order, translation.mode());
-        FlowCommandAbi.FlowOrder.SOURCE.set(order, translation.source());
-        FlowCommandAbi.FlowOrder.SOURCE_PORT.set(order, translation.sourcePort());
-        FlowCommandAbi.FlowOrder.TUNNEL.set(order, translation.tunnel());
-        FlowCommandAbi.FlowOrder.FIRST_SEQUENCE.set(order, translation.firstSequence());
-        FlowCommandAbi.FlowOrder.PACKETS.set(order, FlowAbi.DIRECTION_FORWARD, totals.packetsToTarget());
-        FlowCommandAbi.FlowOrder.PACKETS.set(order, FlowAbi.DIRECTION_REPLY, totals.packetsToClient());
-        FlowCommandAbi.FlowOrder.BYTES.set(order, FlowAbi.DIRECTION_FORWARD, totals.bytesToTarget());
-        FlowCommandAbi.FlowOrder.BYTES.set(order, FlowAbi.DIRECTION_REPLY, totals.bytesToClient());
+    void write(byte[] command, FlowState as, long now) {
+        FlowCommandCodec.writeEnds(command, client, vip, target, protocol);
+        FlowCommandAbi.FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_ADOPT);
+        FlowCommandAbi.FlowOrder.AGE.set(command, Jiffies.elapsed(created, now));
+        FlowCommandAbi.FlowOrder.IDLE.set(command, Jiffies.elapsed(seen, now));
+        FlowCommandAbi.FlowOrder.proxy(command, proxy);
+        FlowCommandAbi.FlowOrder.STATE.set(command, as.ordinal());
+        FlowCommandAbi.FlowOrder.FLAGS.set(command, flags);
+        FlowCommandAbi.FlowOrder.ANSWERED.set(command, answered);
+        FlowCommandAbi.FlowOrder.INDEX.set(command, index);
+        FlowCommandAbi.FlowOrder.ACKNOWLEDGMENT.set(command, acknowledgment);
+        FlowCommandAbi.FlowOrder.SCALES.set(command, scales);
+        FlowCommandAbi.FlowOrder.MODE.set(command, translation.mode());
+        FlowCommandAbi.FlowOrder.SOURCE.set(command, translation.source());
+        FlowCommandAbi.FlowOrder.SOURCE_PORT.set(command, translation.sourcePort());
+        FlowCommandAbi.FlowOrder.TUNNEL.set(command, translation.tunnel());
+        FlowCommandAbi.FlowOrder.FIRST_SEQUENCE.set(command, translation.firstSequence());
+        FlowCommandAbi.FlowOrder.PACKETS.set(command, FlowAbi.DIRECTION_FORWARD, totals.packetsToTarget());
+        FlowCommandAbi.FlowOrder.PACKETS.set(command, FlowAbi.DIRECTION_REPLY, totals.packetsToClient());
+        FlowCommandAbi.FlowOrder.BYTES.set(command, FlowAbi.DIRECTION_FORWARD, totals.bytesToTarget());
+        FlowCommandAbi.FlowOrder.BYTES.set(command, FlowAbi.DIRECTION_REPLY, totals.bytesToClient());
     }
 }

@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 /** The flows in the maps of an earlier data path. */
 interface EarlierFlows {
 
-    /** Of a data path whose table stays in use. */
+    /** For an earlier data path whose flow table is reused, so that there is nothing to copy. */
     EarlierFlows NONE = new EarlierFlows() {
         @Override
         public void each(Consumer<EarlierFlow> consumer) {}
@@ -19,13 +19,13 @@ interface EarlierFlows {
         }
     };
 
-    /** Visits all flows of that node's own, in whatever state. */
+    /** Visits all flows except shadows, in any state. */
     void each(Consumer<EarlierFlow> consumer);
 
-    /** Whether a confirmed flow is still there; true if that is not known. */
+    /** Whether a confirmed flow still exists. Returns true if that cannot be determined. */
     boolean has(Flow.Peer client, Flow.Peer vip, int protocol);
 
-    /** The flows in these maps, which are found by their names. */
+    /** Chooses the reader by the names of the maps. */
     static EarlierFlows in(MapSets.Opened source) {
         return source.maps().containsKey(MapShape.FLOWS) ? RecordedFlows.in(source) : new PairedFlows(source.maps());
     }

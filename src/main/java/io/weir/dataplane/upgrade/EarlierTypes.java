@@ -7,7 +7,7 @@ import io.weir.linux.KernelException;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.Btf;
 
-/** The structs in the maps of another version, as the kernel knows them. */
+/** Reads the layouts of another version's maps from the BTF that the kernel keeps for them. */
 final class EarlierTypes {
 
     private EarlierTypes() {}
@@ -24,7 +24,7 @@ final class EarlierTypes {
         return of(map).struct(type).map(Layout::of).orElseThrow(() -> unknown(map, "struct " + type));
     }
 
-    /** A struct that stands in a map's values, by its name. */
+    /** Finds a struct that is nested in a map's values. */
     static Layout named(BpfMap map, String name) {
         return of(map).struct(name).map(Layout::of).orElseThrow(() -> unknown(map, name));
     }
@@ -33,7 +33,7 @@ final class EarlierTypes {
         return new DataplaneException("the kernel does not know the type " + what + " of " + map, 0);
     }
 
-    /** All types that came with a map. */
+    /** Returns all types that were loaded with a map. */
     static Btf of(BpfMap map) {
         try {
             return Btf.ofKernel(map.info().btfId());

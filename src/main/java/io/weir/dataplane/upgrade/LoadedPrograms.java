@@ -24,21 +24,21 @@ import java.util.Set;
 /**
  * The programs with their pinned maps. Maps of an earlier process are reused if they have the right layout and size.
  *
- * @param objects programs and maps
- * @param attachments where they are attached
- * @param jiffies the programs' clock
- * @param summary what was done, one line
+ * @param objects the programs and maps
+ * @param attachments the hooks that the programs are attached to
+ * @param jiffies the tick rate of the BPF clock
+ * @param summary a log line that describes the takeover
  */
 public record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffies jiffies, String summary)
         implements AutoCloseable {
 
     /**
-     * Parameters of loading.
+     * The parameters of loading.
      *
-     * @param files the programs
+     * @param files the compiled programs
      * @param kind how programs are attached to TC
-     * @param listening interfaces on which clients come in
-     * @param steps called after each step
+     * @param listening the client-facing interfaces
+     * @param steps called after each step of the takeover
      */
     public record How(ObjectFiles files, TcHook.Kind kind, Set<String> listening, Takeover.Steps steps) {}
 
@@ -50,7 +50,7 @@ public record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffie
         pins.sets().tidy();
         Sizes sizes = Sizes.of(settings);
         if (pins.sets().isInterrupted()) {
-            // First with the present sizes. Other sizes are changed afterwards.
+            // Finish the interrupted migration with the existing sizes first. The second load resizes the maps.
             load(pins, settings, Set.of(), record, how).close();
         }
         return load(pins, settings, replaced(pins, sizes), record, how);
@@ -69,9 +69,10 @@ public record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffie
             BpfObjects objects = BpfObjects.begin(how.files(), sizes, adopted);
             try {
                 // The kernel verifies the listeners' XDP programs while the rest of the node starts.
-                ModeChoice.programs(how.listening(), settings.xdpMode()).forEach(objects::expect);
+                ModeChoice.programs(how.listening(), settings.xdpMode()).forEach(objects::preload);
                 if (opened.stream().anyMatch(set -> !set.maps().isEmpty())) {
-                    objects.awaitPrograms(); // a refusal must leave the earlier data path as it is
+                    objects.awaitPrograms(); // if the kernel refuses a program, the earlier data path must stay
+                    // untouched
                 }
                 Attachments attachments = new Attachments(
                         pins, new TcHook(pins, record, how.kind()), new OwnedInterfaces(record), objects);
@@ -87,7 +88,7 @@ public record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffie
         }
     }
 
-    /** The maps of the wrong size. */
+    /** Returns the names of the maps that must be replaced because their size has changed. */
     private static Set<String> replaced(PinDirectory pins, Sizes sizes) {
         Set<String> replaced = new HashSet<>();
         Map<String, BpfMap> own = pins.sets().own().map(MapSets::open).orElse(Map.of());
@@ -98,8 +99,8 @@ public record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffie
         });
         own.values().forEach(BpfMap::close);
         if (replaced.contains(MapShape.FLOWS)) {
-            // What belongs to the table is replaced with it. So are the counters: while both sets are in use, a flow
-            // may begin or end in either.
+            // Replace the maps that belong to the flow table too. That includes the counters, because a flow may begin
+            // or end in either set while both are in use.
             replaced.addAll(Set.of(
                     MapShape.TOTALS,
                     MapShape.PORT_INDEX,

@@ -35,13 +35,13 @@ final class MapCopy {
     }
 
     /**
-     * Empty if the keys of the two maps are not compatible.
+     * Prepares a copy. Returns empty if the two maps are not compatible.
      *
      * @param sameAbi whether the layouts are equal, so that fields need not be matched by name
-     * @param left names of fields of values that are not copied
+     * @param skipped the names of the value fields that are not copied
      */
     static Optional<MapCopy> between(
-            Btf.MapDeclaration shape, BpfMap from, BpfMap to, boolean sameAbi, Set<String> left) {
+            Btf.MapDeclaration shape, BpfMap from, BpfMap to, boolean sameAbi, Set<String> skipped) {
         MapInfo info = from.info();
         if (info.type() != to.info().type()) {
             return Optional.empty();
@@ -51,7 +51,7 @@ final class MapCopy {
         if (sameAbi) {
             StructCopy keys = StructCopy.plain(info.keySize());
             StructCopy values = valueLayout
-                    .map(layout -> StructCopy.without(layout, left))
+                    .map(layout -> StructCopy.without(layout, skipped))
                     .orElseGet(() -> StructCopy.plain(info.valueSize()));
             return Optional.of(new MapCopy(from, to, keys, values));
         }
@@ -64,7 +64,7 @@ final class MapCopy {
                         : Optional.empty());
         Optional<StructCopy> values = valueLayout
                 .flatMap(layout -> types.flatMap(btf -> btf.struct(info.valueTypeId()))
-                        .map(before -> StructCopy.of(before, layout, left)))
+                        .map(before -> StructCopy.of(before, layout, skipped)))
                 .or(() -> info.valueSize() == to.info().valueSize() && valueLayout.isEmpty()
                         ? Optional.of(StructCopy.plain(info.valueSize()))
                         : Optional.empty());
@@ -72,9 +72,9 @@ final class MapCopy {
     }
 
     /**
-     * Copies everything in batches, into a map that is not in use yet.
+     * Copies all entries in batches, into a map that is not in use yet.
      *
-     * @return the number of entries without room
+     * @return the number of entries that did not fit
      */
     int copyAll() {
         try (Arena arena = Arena.ofConfined()) {
@@ -96,7 +96,7 @@ final class MapCopy {
         }
     }
 
-    /** Copies counters into a map that is not in use yet. What stands there in the fields that are not copied stays. */
+    /** Copies counters into a map that is not in use yet. Skipped fields keep their values in the destination. */
     void copyCounts() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment key = arena.allocate(Math.max(4, to.keySize()), 8);
@@ -118,7 +118,7 @@ final class MapCopy {
         }
     }
 
-    /** @return the number of entries without room */
+    /** @return the number of entries that did not fit */
     private int flush(MemorySegment batchKeys, MemorySegment batchValues, int count) {
         if (count == 0) {
             return 0;
@@ -157,7 +157,7 @@ final class MapCopy {
         return all.asSlice((long) index * to.valueSize(), to.valueSize());
     }
 
-    /** @return whether the entry is there now */
+    /** @return false if the entry did not fit */
     private boolean put(MemorySegment key, MemorySegment value) {
         try {
             to.update(key, value, to.info().array() ? BpfMap.ANY : BpfMap.NO_EXIST);

@@ -7,12 +7,12 @@ import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.MapInfo;
 
 /**
- * Estimates the kernel memory of the tables. A hash map needs 48 bytes for each element besides key and value, and 16 bytes for
- * each bucket. Maps that are not preallocated take memory as they fill: 8 bytes more for each element, rounded up to a size of
- * the kernel's allocator.
+ * Estimates the kernel memory of the maps. A hash map needs 48 bytes per element besides key and value, and 16 bytes
+ * per bucket. A map that is not preallocated grows as it fills: each element needs 8 more bytes, and is rounded up to a
+ * size class of the kernel's allocator.
  *
- * @param now bytes taken at once
- * @param full bytes when every table is full
+ * @param now the bytes allocated immediately
+ * @param full the bytes allocated when every map is full
  */
 record MemoryEstimate(long now, long full) {
 

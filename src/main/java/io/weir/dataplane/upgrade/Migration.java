@@ -35,11 +35,11 @@ import java.util.function.Predicate;
 final class Migration {
 
     /**
-     * The maps that are not copied. Flows are put one by one, with their totals and source ports. The kernel or the node fills some maps again,
-     * or they have no entries. Limits of new connections start with full buckets. The numbers of verdicts may mean other
-     * reasons in another version. Peers send their flows again.
+     * The maps that are not copied. Flows are inserted one by one, with their totals and source ports. Caches and
+     * scratch maps are refilled by the kernel or the node. Rate limits restart with full token buckets. Reason numbers
+     * may differ between versions. Peers send their flows again.
      */
-    private static final Set<String> LEFT = Set.of(
+    private static final Set<String> NOT_COPIED = Set.of(
             MapShape.FLOWS,
             MapShape.TOTALS,
             MapShape.PORT_INDEX,
@@ -91,11 +91,11 @@ final class Migration {
     private static final int FINS = FlowAbi.FLOW_FIN_CLIENT | FlowAbi.FLOW_FIN_TARGET;
 
     private final Map<String, MapCopy> copies = new LinkedHashMap<>();
-    private final List<String> left = new ArrayList<>();
-    private final FlowCommands orders;
+    private final List<String> incompatible = new ArrayList<>();
+    private final FlowCommands commands;
     private final EarlierFlows flows;
     private final BpfMap table;
-    private final boolean rests;
+    private final boolean isExpiryPaused;
     private boolean isWhole;
     private int lost;
     private int moved;
@@ -103,22 +103,22 @@ final class Migration {
     /**
      * @param source the earlier maps; those that the new programs also use are not copied
      * @param objects the new programs
-     * @param orders to them
+     * @param commands sends commands to the new programs
      */
-    Migration(MapSets.Opened source, BpfObjects objects, FlowCommands orders) {
+    Migration(MapSets.Opened source, BpfObjects objects, FlowCommands commands) {
         Map<String, BpfMap> before = source.maps();
-        this.orders = orders;
+        this.commands = commands;
         this.table = objects.map(MapShape.FLOWS);
         BpfMap earlier = before.get(MapShape.FLOWS);
         this.flows = earlier != null && isShared(earlier, table) ? EarlierFlows.NONE : EarlierFlows.in(source);
-        this.rests = source.isOwnAbi();
+        this.isExpiryPaused = source.isOwnAbi();
         for (Btf.MapDeclaration shape : MapShape.ALL) {
             BpfMap from = before.get(shape.name());
-            if (from == null || LEFT.contains(shape.name()) || isShared(from, objects.map(shape.name()))) {
+            if (from == null || NOT_COPIED.contains(shape.name()) || isShared(from, objects.map(shape.name()))) {
                 continue;
             }
             MapCopy.between(shape, from, objects.map(shape.name()), source.isOwnAbi(), FIELDS_NOT_COPIED)
-                    .ifPresentOrElse(copy -> copies.put(shape.name(), copy), () -> left.add(shape.name()));
+                    .ifPresentOrElse(copy -> copies.put(shape.name(), copy), () -> incompatible.add(shape.name()));
         }
     }
 
@@ -126,11 +126,7 @@ final class Migration {
         return from.info().id() == to.info().id();
     }
 
-    /**
-     * The number of flows in a set of maps, by the counter of its expiry.
-     *
-     * @return 0 also if that version counts them elsewhere
-     */
+    /** Returns the number of flows in a set of maps, or 0 if that version does not count them in its expiry map. */
     static long flows(MapSets.Opened source) {
         Optional<BpfMap> state = Optional.ofNullable(source.maps().get(MapShape.EXPIRY));
         try (Arena arena = Arena.ofConfined()) {
@@ -147,7 +143,7 @@ final class Migration {
         copies.forEach((name, copy) -> lost += COUNTS.contains(name) ? 0 : copy.copyAll());
     }
 
-    /** Puts all flows into the new table that it lacks, or has in an earlier state. */
+    /** Inserts the flows that the new table lacks or has in an older state. */
     void copyFlows() {
         adopt(flow -> !isForgotten(flow));
     }
@@ -161,14 +157,17 @@ final class Migration {
         });
     }
 
-    /** Whether a flow had ended before, and nobody needs to know of it. */
+    /**
+     * Whether a flow has already ended and need not be copied. A deleted flow is copied, so that its packets are still
+     * rejected.
+     */
     private static boolean isForgotten(EarlierFlow flow) {
         return flow.state() == FlowState.REPLACED && (flow.flags() & FlowAbi.FLOW_DELETED) == 0;
     }
 
     /**
-     * Copies the last changes after the programs were switched. From then on, flows in the earlier maps can only end. Besides
-     * new flows, some may have been closed there, closed by one side, or replaced after a SYN.
+     * Copies the last changes after the programs were switched: new flows, and flows that were closed, half-closed or
+     * replaced by a new SYN. From then on, flows in the earlier maps can only end.
      *
      * @param since a time just before the first copy began, in jiffies
      */
@@ -184,8 +183,8 @@ final class Migration {
 
     private void adopt(Predicate<EarlierFlow> wanted) {
         LongSupplier clock = clock();
-        FlowCommands.Batch<EarlierFlow> batch =
-                orders.batch((flow, order) -> flow.write(order, flow.state(), clock.getAsLong()), (flow, result) -> {
+        FlowCommands.Batch<EarlierFlow> batch = commands.batch(
+                (flow, command) -> flow.write(command, flow.state(), clock.getAsLong()), (flow, result) -> {
                     moved += result == FlowCommandAbi.ORDER_DONE ? 1 : 0;
                     lost += result == FlowCommandAbi.ORDER_REFUSED
                                     && !flow.state().isHalfOpen()
@@ -200,28 +199,31 @@ final class Migration {
         batch.run();
     }
 
-    /** The programs' clock. A walk takes seconds, and flows are recognised by their age at the moment of the order. */
+    /**
+     * Returns an advancing BPF clock. A scan takes seconds, and a flow's age must be correct when its command is sent.
+     */
     private LongSupplier clock() {
-        long began = orders.now();
+        long began = commands.now();
         long read = System.nanoTime();
         Jiffies jiffies = Jiffies.at(began, read);
         return () -> jiffies.later(began, System.nanoTime() - read);
     }
 
     /**
-     * Closes the flows that have ended in the earlier maps, where expiry continued. Call it after {@link #complete} of all
-     * migrations. Works only for a table that was empty before the copy: all flows from before the switch came from there.
+     * Closes the copied flows that have since expired in the earlier maps. Call it after {@link #complete} of all
+     * migrations. It works only if the table was empty before the copy, so that every flow from before the switch is a
+     * copy.
      *
-     * @param earlier the migrations from all earlier maps; after an interrupted one, a flow may be in any of these maps
-     * @param switched when the first program was switched, in jiffies
+     * @param earlier the migrations from all earlier sets; after an interrupted migration, a flow may be in any of them
+     * @param switched the time when the first program was switched, in jiffies
      */
     void closeEnded(List<Migration> earlier, long switched) {
-        if (!isWhole || rests) {
+        if (!isWhole || isExpiryPaused) {
             return;
         }
         LongSupplier clock = clock();
-        FlowCommands.Batch<EarlierFlow> batch =
-                orders.batch((flow, order) -> flow.write(order, FlowState.CLOSING, clock.getAsLong()), (_, _) -> {});
+        FlowCommands.Batch<EarlierFlow> batch = commands.batch(
+                (flow, command) -> flow.write(command, FlowState.CLOSING, clock.getAsLong()), (_, _) -> {});
         FlowTable.walkRecords(table, stored -> {
             long seen = stored.get(FlowAbi.Flow.SEEN);
             long created = stored.get(FlowAbi.Flow.CREATED);
@@ -237,10 +239,9 @@ final class Migration {
         batch.run();
     }
 
-    /** One line about what was done. */
     String summary() {
         return Plural.of(moved, "flow was", "flows were") + " copied"
                 + (lost == 0 ? "" : ", " + lost + " found no room: raise :max-connections")
-                + (left.isEmpty() ? "" : "; not copied: " + String.join(", ", left));
+                + (incompatible.isEmpty() ? "" : "; not copied: " + String.join(", ", incompatible));
     }
 }

@@ -19,19 +19,19 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Flows of data paths that have two entries for each: one for packets to the target and one for those to the client, in a
- * table for each address family. Their half-open flows stand in a table of their own. Fields are found by their names in the
- * kernel's copy of the types, so that each of those versions is understood.
+ * Reads the flows of the first release, which has two entries per flow (one for each direction), one table per address
+ * family, and a separate table for half-open flows. Fields are found by name in the kernel's BTF, so that all variants
+ * of that layout can be read.
  */
 final class PairedFlows implements EarlierFlows {
 
-    /** The client's entry alone tells enough of a flow that is open and had a packet in this time. */
+    /** For an established flow with a client packet in this period, the reply entry is not read. */
     private static final long BUSY_SECONDS = 10;
 
     private final Map<String, BpfMap> maps;
 
-    /** For {@link #has}, which is asked of many flows: to read the types takes longer than to look for one. */
-    private final Map<IpAddress.Family, Entries> asked = new EnumMap<>(IpAddress.Family.class);
+    /** A cache for {@link #has}, because reading the types takes longer than a lookup. */
+    private final Map<IpAddress.Family, Entries> lookups = new EnumMap<>(IpAddress.Family.class);
 
     PairedFlows(Map<String, BpfMap> maps) {
         this.maps = maps;
@@ -61,7 +61,7 @@ final class PairedFlows implements EarlierFlows {
         if (table == null) {
             return true;
         }
-        return asked.computeIfAbsent(family, first -> new Entries(first, table, Arena.ofAuto()))
+        return lookups.computeIfAbsent(family, first -> new Entries(first, table, Arena.ofAuto()))
                 .lookup(client, vip, protocol);
     }
 
@@ -94,7 +94,7 @@ final class PairedFlows implements EarlierFlows {
             this.busy = BUSY_SECONDS * Jiffies.at(now, System.nanoTime()).hz();
         }
 
-        /** Reads the entry of packets from one end to another. */
+        /** Looks up the entry for one direction, and leaves it in {@code value}. */
         boolean lookup(Flow.Peer source, Flow.Peer destination, int protocol) {
             writeKey(source, destination, protocol);
             return table.lookup(key, value);
@@ -109,7 +109,7 @@ final class PairedFlows implements EarlierFlows {
             keys.field("protocol").set(key, protocol);
         }
 
-        /** Empty for entries of the other direction, and for those that are being removed. */
+        /** Returns empty for reply entries, and for entries that are being removed. */
         Optional<EarlierFlow> read(MemorySegment at, MemorySegment entry) {
             FlowState state = FlowState.of(values.field("state").getInt(entry));
             if (values.field("direction").getInt(entry) != FlowAbi.DIRECTION_FORWARD || state == FlowState.NONE) {
@@ -135,7 +135,9 @@ final class PairedFlows implements EarlierFlows {
                     0,
                     (int) number(entry, "proxy"),
                     values.field("target").getInt(entry),
-                    replied ? number(value, "proxy") : 0, // that entry has its low bytes there
+                    replied
+                            ? number(value, "proxy")
+                            : 0, // a reply entry keeps the acknowledgment's low bytes in this field
                     0,
                     (int) (answered - seen) > 0 ? answered : seen,
                     values.field("created").get(entry),
@@ -143,7 +145,7 @@ final class PairedFlows implements EarlierFlows {
                     EarlierFlow.Translation.NONE));
         }
 
-        /** A number that some versions keep in bytes, the low one first. */
+        /** Reads a number that some versions store as a little-endian byte array. */
         private long number(MemorySegment entry, String name) {
             Field field = values.field(name);
             long number = 0;
@@ -205,7 +207,7 @@ final class PairedFlows implements EarlierFlows {
         return new EarlierFlow(
                 peer(layout, "client", "client_port", entry, family),
                 vip,
-                vip, // the data path knows the target by its index
+                vip, // a placeholder: the data path finds the target by its index
                 layout.field("protocol").getInt(entry),
                 switch (state) {
                     case ESTABLISHED -> FlowState.GUEST;

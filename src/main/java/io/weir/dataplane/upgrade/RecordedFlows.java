@@ -21,12 +21,12 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Flows in a table with one record for each, which has another size or belongs to another version. */
+/** Reads a flow table with one record per flow, as used since the second release. */
 final class RecordedFlows implements EarlierFlows {
 
     /**
-     * The fields of the second release's records, with their sizes. All that is copied from them has the same place today. Before flows
-     * could be spliced, the last byte was padding and always 0.
+     * The names and sizes of the fields in the second release's records. All fields that are copied have the same
+     * offsets today. Before flows could be spliced, the last byte was padding and always 0.
      */
     private static final Pattern SECOND_RELEASE = Pattern.compile(
             "client:4 client_port:2 state:1 flags:1 vip:4 vip_port:2 protocol:1 family:1 address:4 port:2 target:2 seen:4"
@@ -40,7 +40,7 @@ final class RecordedFlows implements EarlierFlows {
         this.hasCurrentLayout = isCurrentLayout(record);
     }
 
-    /** @throws DataplaneException if the records have another form, which is new to this version */
+    /** @throws DataplaneException if the record layout is unknown to this version */
     static RecordedFlows in(MapSets.Opened source) {
         BpfMap table = Objects.requireNonNull(source.maps().get(MapShape.FLOWS));
         Layout there = source.isOwnAbi() ? FlowAbi.Flow.LAYOUT : EarlierTypes.named(table, FlowAbi.Flow.LAYOUT.name());

@@ -10,24 +10,26 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Flows that are only remembered because there was room: silent ones, and those that an operator has ended. When the new
- * table has less room, expiry removes them from the earlier one, as it does when that fills.
+ * Makes room before a migration to a smaller table. Expiry is made to remove silent and deleted flows from the earlier
+ * table, as it does when a table fills up.
  */
 final class SilentFlows {
 
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(20);
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     private SilentFlows() {}
 
-    /** Returns when no more flows are left than that, or when expiry has passed all of them. */
-    static void leave(Map<String, BpfMap> maps, int room) {
+    /**
+     * Waits until at most {@code room} flows are left, expiry has scanned the whole table, or 20 seconds have passed.
+     */
+    static void evict(Map<String, BpfMap> maps, int room) {
         Counters counters = new Counters(name -> Objects.requireNonNull(maps.get(name), name));
         try (SettingsTable settings = new SettingsTable(Objects.requireNonNull(maps.get(MapShape.SETTINGS)))) {
             int highWatermark = settings.highWatermark();
             settings.writeHighWatermark(0);
             Counters.Expiry before = counters.expiry();
-            long until = System.nanoTime() + PATIENCE_NANOS;
+            long until = System.nanoTime() + TIMEOUT_NANOS;
             Counters.Expiry now = before;
             while (now.flows() > room && now.rounds() - before.rounds() < 2 && System.nanoTime() < until) {
                 LockSupport.parkNanos(PAUSE_NANOS);

@@ -21,7 +21,7 @@ final class StructCopy {
         this.pieces = pieces;
     }
 
-    /** Bytes as they are. */
+    /** A byte-for-byte copy. */
     static StructCopy plain(int bytes) {
         return new StructCopy(List.of(new Piece(0, 0, bytes)));
     }
@@ -29,36 +29,36 @@ final class StructCopy {
     /**
      * A copy between equal layouts.
      *
-     * @param left names of fields that stay zero
+     * @param skipped the names of the fields that are not copied
      */
-    static StructCopy without(Layout layout, Set<String> left) {
-        if (layout.fields().stream().noneMatch(field -> left.contains(field.name()))) {
+    static StructCopy without(Layout layout, Set<String> skipped) {
+        if (layout.fields().stream().noneMatch(field -> skipped.contains(field.name()))) {
             return plain(layout.size());
         }
         return new StructCopy(layout.fields().stream()
-                .filter(field -> !left.contains(field.name()))
+                .filter(field -> !skipped.contains(field.name()))
                 .map(field -> new Piece(field.offset(), field.offset(), field.size()))
                 .toList());
     }
 
     /**
-     * Copies fields with the same name and width: of arrays the common elements, and of a number with another width its lower
-     * bytes.
+     * Copies the fields that have the same name in both layouts. If an array's length changed, the common elements are
+     * copied. If a number's width changed, its low bytes are copied.
      *
-     * @param left names of fields that stay zero
+     * @param skipped the names of the fields that are not copied
      */
-    static StructCopy of(Btf.Struct before, Layout layout, Set<String> left) {
+    static StructCopy of(Btf.Struct before, Layout layout, Set<String> skipped) {
         List<Piece> pieces = new ArrayList<>();
         for (Field field : layout.fields()) {
             before.field(field.name())
-                    .filter(old -> !left.contains(field.name()))
+                    .filter(old -> !skipped.contains(field.name()))
                     .filter(old -> old.size() == field.width() || isResized(old, field))
                     .ifPresent(old -> pieces.add(new Piece(old.offset(), field.offset(), bytes(old, field))));
         }
         return new StructCopy(pieces);
     }
 
-    /** An array of bytes may be a number of a width that C does not have. This assumes little-endian order. */
+    /** A byte array may hold a number of a width that C lacks, such as 24 bits. This assumes little-endian order. */
     private static boolean isResized(Btf.Field old, Field field) {
         return old.struct().isEmpty()
                 && old.count() == 1
@@ -73,7 +73,7 @@ final class StructCopy {
                 : Math.min(old.size(), field.size());
     }
 
-    /** For keys: empty unless both sides have the same fields, apart from padding. */
+    /** A copy for keys. Returns empty unless both layouts have the same fields, apart from padding. */
     static Optional<StructCopy> exact(Btf.Struct before, Layout layout) {
         boolean ours = layout.fields().stream()
                 .filter(field -> !field.name().startsWith("pad"))
@@ -93,7 +93,7 @@ final class StructCopy {
         copyOnto(from, fromStride, to, toStride, copies);
     }
 
-    /** The same, but what is not copied stays as it is. */
+    /** Like {@link #copy}, but leaves the other bytes of the destination unchanged. */
     void copyOnto(MemorySegment from, long fromStride, MemorySegment to, long toStride, int copies) {
         for (int i = 0; i < copies; i++) {
             for (Piece piece : pieces) {

@@ -26,18 +26,18 @@ import java.util.stream.Stream;
 
 /**
  * Replaces attached programs with newly loaded ones. If some maps are new, flows are moved from the earlier ones in steps. The
- * process may be killed after any step: the attached programs go on forwarding with pinned maps, and the next start finishes the
+ * process may be killed after any step: the attached programs keep forwarding with pinned maps, and the next start finishes the
  * work, which it finds by the names of the {@link MapSets}.
  *
  * <pre>
- * MADE       the new set is pinned, but nothing uses it         killed: it is removed, as if it had not been
+ * MADE       the new set is pinned, but nothing uses it         killed: it is removed
  * COPIED     it has the flows
- * ANNOUNCED  from here on programs may use it                   killed: both sets are pinned, each flow is in the one
- * REPLACED   after each hook                                    whose programs confirmed it, and all are brought together
+ * ANNOUNCED  from here on programs may use it                   killed: both sets are pinned, each flow is in the set
+ * REPLACED   after each hook                                    whose programs confirmed it, and they are merged
  * EXPIRY     the timer runs on the new set
  * COMPLETED  it has the flows confirmed meanwhile as well
- * RETIRED    the others are not asked any more                  killed: they are removed
- * ENFORCED   it has the name of the set that is in force
+ * RETIRED    the others are no longer read                      killed: they are removed
+ * ENFORCED   it is renamed to the active set
  * TIDIED     the others are removed
  * </pre>
  *
@@ -93,20 +93,20 @@ public final class Takeover {
     }
 
     /**
-     * Takes all steps.
+     * Runs all steps.
      *
-     * @param own the pinned set of this ABI; without maps if there is none
-     * @param adopted names of the pinned maps that the programs use
-     * @param others other sets that have flows
-     * @return the programs' clock
+     * @param own the pinned set with this ABI, which is empty if there is none
+     * @param adopted the names of the pinned maps that the new programs reuse
+     * @param others the other sets that have flows
+     * @return the tick rate of the BPF clock
      */
     Jiffies run(MapSets.Opened own, Set<String> adopted, List<MapSets.Opened> others) {
-        try (FlowCommands orders = new FlowCommands(objects)) {
-            return run(own, adopted, others, orders);
+        try (FlowCommands commands = new FlowCommands(objects)) {
+            return run(own, adopted, others, commands);
         }
     }
 
-    private Jiffies run(MapSets.Opened own, Set<String> adopted, List<MapSets.Opened> others, FlowCommands orders) {
+    private Jiffies run(MapSets.Opened own, Set<String> adopted, List<MapSets.Opened> others, FlowCommands commands) {
         boolean isNew = MapShape.ALL.stream().anyMatch(shape -> !adopted.contains(shape.name()));
         List<MapSets.Opened> sources = sources(own, others, isNew);
         if (isNew && !sources.isEmpty()) {
@@ -119,7 +119,8 @@ public final class Takeover {
         boolean binds = Stream.concat(Stream.of(own), sources.stream())
                 .anyMatch(set -> set.maps().containsKey(MapShape.HELLOS));
         if (binds) {
-            objects.refusal(BpfObjects.HELLO); // makes its maps; a refusal costs only the proxies with SNI routes
+            objects.refusal(
+                    BpfObjects.HELLO); // creates the program's maps; a refusal affects only proxies with SNI routes
         }
         if (isNew) {
             sets.make(objects.maps());
@@ -127,7 +128,7 @@ public final class Takeover {
         }
         long began = now();
         pauseExpiry(sources, jiffies);
-        copy(sources, isNew, jiffies, orders);
+        copy(sources, isNew, jiffies, commands);
         if (binds) {
             DelayedBinding.start(objects); // with the secret that was copied
         }
@@ -135,7 +136,7 @@ public final class Takeover {
         pauseExpiry(sources, jiffies);
         if (isNew) {
             steps.after(Step.COPIED);
-            sets.announce();
+            sets.markComplete();
             steps.after(Step.ANNOUNCED);
         }
         long switched = now();
@@ -151,7 +152,7 @@ public final class Takeover {
         sets.retireOthers();
         steps.after(Step.RETIRED);
         resumeExpiry();
-        sets.enforce();
+        sets.activate();
         steps.after(Step.ENFORCED);
         sets.tidy();
         steps.after(Step.TIDIED);
@@ -159,7 +160,6 @@ public final class Takeover {
         return jiffies;
     }
 
-    /** What was done, one line. */
     String summary() {
         return summary;
     }
@@ -172,18 +172,18 @@ public final class Takeover {
         return sources;
     }
 
-    /** Whether the table stays, but is to take fewer connections. */
+    /** Whether the flow table is reused with a lower connection limit. */
     private boolean isSmaller() {
         try (SettingsTable table = new SettingsTable(settings())) {
             return buckets() == sizes.buckets() && sizes.maxConnections() < table.maxFlows();
         }
     }
 
-    /** Fails before any change if there are more flows than connections from now on. */
+    /** Fails before any change if there are more flows than the new connection limit allows. */
     private void requireRoom(MapSets.Opened source) {
         int room = sizes.maxConnections();
         if (source.isOwnAbi() && Migration.flows(source) > room) {
-            SilentFlows.leave(source.maps(), room);
+            SilentFlows.evict(source.maps(), room);
         }
         long flows = Migration.flows(source);
         if (flows > room) {
@@ -194,11 +194,14 @@ public final class Takeover {
         }
     }
 
-    /** Copies everything from the newest set, and from earlier ones only flows that are missing or further advanced there. */
-    private void copy(List<MapSets.Opened> sources, boolean isNew, Jiffies jiffies, FlowCommands orders) {
+    /**
+     * Copies everything from the newest set. From older sets, copies only flows that are missing or have a later state
+     * there.
+     */
+    private void copy(List<MapSets.Opened> sources, boolean isNew, Jiffies jiffies, FlowCommands commands) {
         List<MapSets.Opened> flowsAlone = new ArrayList<>(sources);
         if (isNew && !sources.isEmpty()) {
-            Migration whole = new Migration(flowsAlone.removeLast(), objects, orders);
+            Migration whole = new Migration(flowsAlone.removeLast(), objects, commands);
             whole.copyMaps();
             if (PortIndex.exists(sources.getLast().maps())) {
                 PortIndex.create(objects.maps(), sizes);
@@ -210,7 +213,7 @@ public final class Takeover {
             migrations.add(whole);
         }
         for (MapSets.Opened source : flowsAlone.reversed()) {
-            Migration flows = new Migration(source, objects, orders);
+            Migration flows = new Migration(source, objects, commands);
             flows.copyFlows();
             migrations.add(flows);
         }
@@ -268,7 +271,7 @@ public final class Takeover {
         }
     }
 
-    /** Writes what programs need before their first packet. */
+    /** Writes the settings and host tables that the programs need before their first packet. */
     private void begin(Jiffies jiffies) {
         attachments.read();
         new HostTables(objects::map).refresh(attachments.names(), attachments.withXdp());

@@ -59,7 +59,7 @@ class AbiCheckTest {
     }
 
     @Test
-    void every_struct_and_enum_of_the_header_is_in_the_object_that_has_the_types() {
+    void weir_abi_object_has_every_struct_and_enum_of_the_headers() {
         List<String> types = TYPE.matcher(source("abi/abi.h"))
                 .results()
                 .map(type -> type.group(1))
@@ -81,14 +81,14 @@ class AbiCheckTest {
     }
 
     @Test
-    void what_the_object_lacks_is_named() {
+    void missing_struct_or_field_is_named_in_the_error() {
         assertThatThrownBy(() -> Layout.of("flaw"))
                 .isInstanceOf(DataplaneException.class)
-                .hasMessageContaining("of another build")
+                .hasMessageContaining("from another build")
                 .hasMessageContaining("struct flaw");
         assertThatThrownBy(() -> FlowAbi.Flow.LAYOUT.field("colour"))
                 .isInstanceOf(DataplaneException.class)
-                .hasMessageContaining("of another build")
+                .hasMessageContaining("from another build")
                 .hasMessageContaining("struct flow with a field colour");
     }
 
@@ -165,7 +165,7 @@ class AbiCheckTest {
     }
 
     @Test
-    void a_moved_field_another_name_width_or_order_a_new_value_and_another_map_are_all_seen() {
+    void changed_fields_enums_and_maps_are_all_detected() {
         String source = source("weir_abi.bpf.c")
                         .replace("__u64 handshake_resets;", "__u32 handshake_resets; __u32 more;")
                         .replace("__u32 expiry_paused_until;", "__u32 sleeping;")
@@ -189,11 +189,11 @@ class AbiCheckTest {
     }
 
     /**
-     * Maps are pinned under this name. Another one means that a new version copies the tables of a running one instead of
-     * taking them over, which a changed layout requires and nothing else should.
+     * Maps are pinned under this name. If it changes, an upgrade must copy the running version's maps instead of
+     * reusing them. Only a changed layout justifies that.
      */
     @Test
-    void the_hash_is_that_of_the_layouts_in_force() {
+    void abi_hash_is_unchanged() {
         assertThat(AbiCheck.hash()).isEqualTo("7f336abc0b02");
     }
 }

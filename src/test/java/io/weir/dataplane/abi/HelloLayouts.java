@@ -1,6 +1,6 @@
 package io.weir.dataplane.abi;
 
-/** Structs of delayed binding that only tests look into. */
+/** The structs of delayed binding that only tests read. */
 public final class HelloLayouts {
 
     public static final Layout HELLO = Layout.of("hello");

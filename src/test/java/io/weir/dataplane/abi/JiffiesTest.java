@@ -21,7 +21,7 @@ class JiffiesTest {
         "1000, 10000000",
         "250, 31536000"
     })
-    void one_look_at_both_clocks_tells_how_fast_jiffies_run(int hz, long upSeconds) {
+    void tick_rate_is_derived_from_one_reading_of_both_clocks(int hz, long upSeconds) {
         // linux/jiffies.h: INITIAL_JIFFIES is (unsigned int) (-300 * HZ)
         long jiffies = (-300L * hz & 0xffffffffL) + upSeconds * hz & 0xffffffffL;
         assertThat(Jiffies.at(jiffies, upSeconds * 1_000_000_000L)).isEqualTo(new Jiffies(hz));
@@ -30,13 +30,13 @@ class JiffiesTest {
     }
 
     @Test
-    void a_clock_that_was_read_goes_on_and_wraps() {
+    void adding_time_wraps_at_32_bits() {
         assertThat(new Jiffies(250).later(100, 2_500_000_000L)).isEqualTo(725);
         assertThat(new Jiffies(1000).later(0xffffffffL, 1_000_000L)).isZero();
     }
 
     @Test
-    void durations_go_there_and_back() {
+    void durations_convert_to_jiffies_and_back() {
         assertThat(new Jiffies(250).of(Duration.ofSeconds(300))).isEqualTo(75_000);
         assertThat(new Jiffies(250).duration(75_000)).isEqualTo(Duration.ofSeconds(300));
         assertThat(new Jiffies(100).of(Duration.ofMillis(1))).isEqualTo(1);

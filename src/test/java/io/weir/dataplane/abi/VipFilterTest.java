@@ -13,7 +13,7 @@ class VipFilterTest {
     private static final IpAddress V6 = IpAddress.parse("2001:db8:a::1");
 
     @Test
-    void no_listeners_address_is_excluded() {
+    void filter_excludes_other_addresses_but_not_those_of_listeners() {
         VipFilter filter = VipFilter.of(List.of(Optional.of(V4), Optional.of(V6)));
         assertThat(filter.excludes(V4)).isFalse();
         assertThat(filter.excludes(V6)).isFalse();
@@ -22,7 +22,7 @@ class VipFilterTest {
     }
 
     @Test
-    void a_listener_of_any_address_excludes_none() {
+    void wildcard_listener_empties_the_filter() {
         VipFilter filter = VipFilter.of(List.of(Optional.of(V4)));
         assertThat(filter.isEmpty()).isFalse();
         filter.add(Optional.empty());

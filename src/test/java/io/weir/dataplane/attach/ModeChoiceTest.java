@@ -30,7 +30,7 @@ class ModeChoiceTest {
         "GENERIC, '', virtio, GENERIC",
         "TC, '', pci, TC",
     })
-    void the_mode_follows_the_setting_and_else_whether_there_is_a_card(
+    void configured_mode_is_used_and_auto_chooses_xdp_only_for_nics_and_bonds(
             XdpMode wanted, String kind, String bus, XdpMode mode) {
         assertThat(ModeChoice.of(link(NetworkInterfaces.ARPHRD_ETHER, kind, bus), wanted, true)
                         .mode())
@@ -38,13 +38,13 @@ class ModeChoiceTest {
     }
 
     @Test
-    void the_loopback_interface_has_no_card() {
+    void auto_chooses_tc_for_the_loopback_interface() {
         assertThat(ModeChoice.of(link(NetworkInterfaces.ARPHRD_LOOPBACK, "", ""), XdpMode.AUTO, false))
                 .satisfies(chosen -> assertThat(chosen.mode()).isEqualTo(XdpMode.TC))
                 .satisfies(chosen -> assertThat(chosen.why()).contains("no card of its own: loopback"));
     }
 
-    /** The kernel lets no card that cannot run XDP join a bond that does. */
+    /** While a bond runs XDP, the kernel refuses new members that do not support it. */
     @Test
     void a_bond_gets_xdp_when_it_has_members() {
         NetworkLink bond = link(NetworkInterfaces.ARPHRD_ETHER, "bond", "");
@@ -62,7 +62,7 @@ class ModeChoiceTest {
         "NATIVE, veth, '', weir_xdp_local",
         "GENERIC, '', pci, weir_xdp_generic",
     })
-    void only_a_driver_of_a_card_shows_packets_as_a_wire_brings_them(
+    void xdp_program_depends_on_the_mode_and_the_kind_of_interface(
             XdpMode mode, String kind, String bus, String program) {
         assertThat(ModeChoice.program(link(NetworkInterfaces.ARPHRD_ETHER, kind, bus), mode))
                 .isEqualTo(program);
@@ -75,7 +75,7 @@ class ModeChoiceTest {
     }
 
     @Test
-    void names_of_pins_keep_dots_of_interfaces() {
+    void pin_names_escape_the_dots_in_interface_names() {
         LinkName vlan = new LinkName(LinkName.Hook.EGRESS, "eth0.100%");
         assertThat(vlan.fileName()).isEqualTo("tc-egress@eth0%2e100%25");
         assertThat(LinkName.parse(vlan.fileName())).contains(vlan);

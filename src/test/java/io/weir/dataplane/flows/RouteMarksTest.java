@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class RouteMarksTest {
 
     @Test
-    void the_hash_of_a_name_is_the_one_in_marks_that_are_pinned_already() {
+    void name_hash_stays_compatible_with_pinned_marks() {
         MemorySegment key = ServiceAbi.SniKey.LAYOUT.allocate(Arena.ofAuto());
         key.setString(ServiceAbi.SniKey.NAME.offset(), "*.example.com");
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The parameters of interfaces that the data path gets, depending on what they are stacked on. */
+/** Tests the flags and MAC addresses that the data path gets for stacked interfaces. */
 class HostLinksTest {
 
     private static final long CARD_MAC = 0x0102_0304_0502L;
@@ -36,7 +36,7 @@ class HostLinksTest {
     private static final List<NetworkLink> ALL = List.of(CARD, MEMBER, OTHER_MEMBER, BOND, VLAN, VRRP, BRIDGE, PORT);
 
     @Test
-    void what_stands_on_other_interfaces_is_told_from_ports() {
+    void upper_devices_are_flagged_as_stacked_and_their_ports_are_not() {
         HostLinks host = host(_ -> false);
         assertThat(ALL.stream().filter(host::isStacked)).containsExactly(BOND, VLAN, VRRP, BRIDGE);
         assertThat(host.flags(VLAN)).isEqualTo(LINK_STACKED);
@@ -45,14 +45,14 @@ class HostLinksTest {
     }
 
     @Test
-    void tags_matter_where_a_card_hides_them_and_vlans_stand_on_it() {
+    void untag_flag_is_set_only_for_a_nic_that_strips_tags_and_has_vlans() {
         assertThat(host(_ -> true).flags(CARD) & LINK_UNTAGS).isEqualTo(LINK_UNTAGS);
         assertThat(host(_ -> true).flags(PORT) & LINK_UNTAGS).isZero();
         assertThat(host(_ -> false).flags(CARD) & LINK_UNTAGS).isZero();
     }
 
     @Test
-    void a_vlan_on_a_bond_makes_tags_matter_on_its_members_and_one_of_another_namespace_on_none() {
+    void untag_flag_covers_bond_members_and_ignores_vlans_from_other_namespaces() {
         NetworkLink onBond = link(10, "bond0.7", "vlan", 11, BOND.index(), 0);
         NetworkLink elsewhere = link(10, "eth9.7", "vlan", 15, 0, 0);
         assertThat(untagging(onBond)).containsExactlyInAnyOrder(MEMBER, OTHER_MEMBER, BOND);
@@ -68,7 +68,7 @@ class HostLinksTest {
     }
 
     @Test
-    void packets_of_members_are_their_bonds_but_those_of_ports_are_not_their_bridges() {
+    void only_bond_members_have_a_bond_index() {
         HostLinks host = host(_ -> false);
         assertThat(host.bond(MEMBER)).isEqualTo(BOND.index());
         assertThat(host.bond(OTHER_MEMBER)).isEqualTo(BOND.index());
@@ -77,7 +77,7 @@ class HostLinksTest {
     }
 
     @Test
-    void frames_are_for_an_interface_and_for_whatever_stands_on_it() {
+    void interface_accepts_its_own_mac_and_those_of_its_upper_devices() {
         assertThat(host(_ -> false).localMacs())
                 .containsExactlyInAnyOrder(
                         at(CARD, CARD_MAC),
@@ -103,13 +103,13 @@ class HostLinksTest {
         "tun, false, true",
         "802.1Q VLAN Support, true, false",
     })
-    void before_the_kernel_tells_drivers_take_frames_while_they_run_a_program(
+    void on_old_kernels_redirect_support_depends_on_the_driver_and_an_attached_program(
             String driver, boolean runsNative, boolean takes) {
         assertThat(RedirectSupport.takesFrames(driver, runsNative)).isEqualTo(takes);
     }
 
-    private static HostLinks host(Predicate<NetworkLink> takesTagsOff) {
-        return HostLinks.of(ALL, _ -> Map.of(CARD.index(), new XdpFeatures(4 | 64)), takesTagsOff);
+    private static HostLinks host(Predicate<NetworkLink> stripsTags) {
+        return HostLinks.of(ALL, _ -> Map.of(CARD.index(), new XdpFeatures(4 | 64)), stripsTags);
     }
 
     private static long at(NetworkLink link, long mac) {

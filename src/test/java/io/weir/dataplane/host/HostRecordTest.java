@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What {@code weir detach} believes as root. */
+/** {@code weir detach} acts on the record as root, so invalid entries must be ignored. */
 @KernelTest
 class HostRecordTest {
 
@@ -53,21 +53,21 @@ class HostRecordTest {
         "../kernel/core_pattern, 1, false",
         "/etc/passwd, 0, false"
     })
-    void only_settings_that_weir_changes_are_put_back(String setting, String value, boolean isTaken)
+    void only_valid_entries_for_sysctls_that_weir_changes_are_accepted(String setting, String value, boolean isTaken)
             throws IOException {
         assertThat(record("sysctl\t" + setting + "\t" + value).has(Sysctls.KIND, setting))
                 .isEqualTo(isTaken);
     }
 
     @Test
-    void a_path_that_leads_elsewhere_is_not_written() throws IOException {
+    void restore_does_not_write_outside_the_sysctl_directory() throws IOException {
         Path victim = Files.writeString(directory.resolve("victim"), "as it was");
         new Sysctls(record("sysctl\t../../.." + victim + "\t0")).restore();
         assertThat(victim).hasContent("as it was");
     }
 
     @Test
-    void interfaces_of_others_are_neither_removed_nor_taken_for_its_own() throws IOException {
+    void foreign_or_malformed_interface_entries_are_ignored() throws IOException {
         HostRecord record =
                 record("waiting-line\teth0\t", "interface\teth0\tsecond", "clsact\ta/b\t", "interface\teth1\t7");
         assertThat(record.entries(DelayInterfaces.KIND)).isEmpty();
@@ -77,7 +77,7 @@ class HostRecordTest {
     }
 
     @Test
-    void a_record_that_another_user_made_is_refused_by_name() throws IOException {
+    void record_owned_by_another_user_is_refused() throws IOException {
         Files.createDirectories(FILE.getParent());
         Files.writeString(FILE, "sysctl\tipv4/conf/lo/forwarding\t0\n");
         Files.setAttribute(FILE, "unix:uid", 65534, LinkOption.NOFOLLOW_LINKS);

@@ -27,7 +27,7 @@ class KernelErrorsTest {
                 "5.18.0          | aarch64 | in more than 512 bytes    |",
                 "5.15.0-100      | amd64   | ''                        |"
             })
-    void a_kernel_that_cannot_run_the_data_path_is_named_with_what_to_do(
+    void error_for_an_unsupported_kernel_names_the_cause_and_a_remedy(
             String release, String architecture, String log, String unmet) {
         KernelRequirements needs = new KernelRequirements(KernelVersion.parse(release), architecture);
         KernelException refusal =
@@ -48,7 +48,7 @@ class KernelErrorsTest {
         Errno.EBUSY + ",false",
         Errno.EEXIST + ",false"
     })
-    void an_old_kernel_is_blamed_only_for_what_a_newer_one_might_take(int errno, boolean blamed) {
+    void old_kernel_is_blamed_only_for_errors_that_an_upgrade_could_fix(int errno, boolean blamed) {
         KernelRequirements old = new KernelRequirements(KernelVersion.parse("5.14.0-503.el9.x86_64"), "amd64");
         DataplaneException failure =
                 KernelErrors.translate(old, new KernelException("attaching weir_xdp to eth0", errno));

@@ -33,8 +33,7 @@ class PinDirectoryTest {
     }
 
     @Test
-    void maps_are_for_their_user_alone_also_those_of_an_earlier_version_and_names_of_links_for_weir_ready()
-            throws IOException {
+    void prepare_makes_existing_maps_private_and_link_names_readable() throws IOException {
         Files.createDirectories(SET);
         Files.setPosixFilePermissions(ROOT, PosixFilePermissions.fromString("rwxr-xr-x"));
         Files.setPosixFilePermissions(SET, PosixFilePermissions.fromString("rwxrwxrwx")); // without a umask
@@ -45,7 +44,7 @@ class PinDirectoryTest {
     }
 
     @Test
-    void a_directory_that_another_user_made_before_is_refused_by_name() throws IOException {
+    void directory_owned_by_another_user_is_refused() throws IOException {
         Files.createDirectories(SET);
         for (Path theirs : List.of(SET, ROOT)) {
             Files.setAttribute(theirs, "unix:uid", 65534);

@@ -37,7 +37,7 @@ class BpfObjectsTest {
     }
 
     @Test
-    void tables_have_the_sizes_asked_for() {
+    void maps_have_the_requested_sizes() {
         try (BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(50_000, true))) {
             assertThat(objects.map(MapShape.FLOWS).info().maxEntries()).isEqualTo(4672);
             assertThat(objects.map(MapShape.TOTALS).info().maxEntries()).isEqualTo(50_000);
@@ -45,7 +45,7 @@ class BpfObjectsTest {
     }
 
     @Test
-    void existing_maps_are_taken_and_expiry_starts() {
+    void existing_maps_are_reused_and_expiry_starts() {
         try (BpfObjects first = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000));
                 BpfMap flows = first.map(MapShape.FLOWS).duplicate();
                 BpfObjects second =
@@ -71,7 +71,7 @@ class BpfObjectsTest {
     }
 
     @Test
-    void a_packet_of_no_service_is_passed_and_counted() {
+    void arp_packet_is_passed_to_the_kernel() {
         try (BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000))) {
             byte[] packet = new byte[60];
             packet[12] = 0x08;
@@ -84,10 +84,10 @@ class BpfObjectsTest {
     }
 
     @Test
-    void a_program_that_is_expected_and_never_asked_for_ends_with_the_others() {
+    void unused_preloaded_program_is_released_on_close() {
         BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000));
         int settings = objects.map(MapShape.SETTINGS).info().id();
-        objects.expect(BpfObjects.XDP);
+        objects.preload(BpfObjects.XDP);
         objects.close();
         Await.until(
                 "no program holds the maps",
@@ -95,7 +95,7 @@ class BpfObjectsTest {
     }
 
     @Test
-    void no_program_is_loaded_after_the_end_with_maps_that_nobody_fills() {
+    void loading_a_program_after_close_fails() {
         BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000));
         objects.close();
         assertThatThrownBy(() -> objects.program(BpfObjects.XDP).close()).isInstanceOf(IllegalStateException.class);

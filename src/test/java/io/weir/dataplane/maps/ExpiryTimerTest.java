@@ -25,7 +25,7 @@ class ExpiryTimerTest {
     }
 
     @Test
-    void what_passes_is_tried_again_after_ever_longer_pauses() {
+    void temporary_errors_are_retried_with_backoff() {
         answers.addAll(List.of(Errno.ENOMEM, Errno.EBUSY, Errno.EAGAIN));
         start();
         assertThat(attempts).isEqualTo(4);
@@ -33,7 +33,7 @@ class ExpiryTimerTest {
     }
 
     @Test
-    void what_does_not_pass_is_told_at_once() {
+    void permanent_error_is_thrown_without_a_retry() {
         answers.add(Errno.EPERM);
         assertThatThrownBy(this::start)
                 .isInstanceOfSatisfying(
@@ -44,7 +44,7 @@ class ExpiryTimerTest {
     }
 
     @Test
-    void what_does_not_pass_in_time_is_told_with_its_errno() {
+    void temporary_error_is_thrown_after_the_last_attempt() {
         for (int i = 0; i < 100; i++) {
             answers.add(Errno.ENOMEM);
         }

@@ -16,12 +16,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/** Puts flows into a pinned table, as a start does with those of an earlier data path. */
+/** Inserts flows into a pinned table, as a migration does. */
 public final class AdoptedFlows {
 
     private AdoptedFlows() {}
 
-    /** A flow that began and had its last packet so many jiffies ago. */
+    /** Creates a flow that began, and had its last packet, the given number of jiffies ago. */
     public static EarlierFlow flow(String client, int port, Endpoint target, int index, long jiffies) {
         return new EarlierFlow(
                 new Flow.Peer(IpAddress.parse(client), port),
@@ -45,9 +45,9 @@ public final class AdoptedFlows {
     public static void put(Path set, List<EarlierFlow> flows) {
         Map<String, BpfMap> maps = MapSets.open(set);
         try (BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1), maps);
-                FlowCommands orders = new FlowCommands(objects)) {
+                FlowCommands commands = new FlowCommands(objects)) {
             FlowCommands.Batch<EarlierFlow> batch =
-                    orders.batch((flow, order) -> flow.write(order, flow.state(), 0), (flow, result) -> {
+                    commands.batch((flow, order) -> flow.write(order, flow.state(), 0), (flow, result) -> {
                         if (result != FlowCommandAbi.ORDER_DONE) {
                             throw new AssertionError("the result for " + flow + " is " + result);
                         }

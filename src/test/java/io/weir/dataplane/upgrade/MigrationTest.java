@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 @KernelTest
 class MigrationTest {
 
-    /** The count stands elsewhere than today. */
+    /** An expiry map whose flow count is at a different offset than today. */
     private static final String EARLIER = """
             #include <linux/bpf.h>
             #include <bpf/bpf_helpers.h>
@@ -52,7 +52,7 @@ class MigrationTest {
             """;
 
     @Test
-    void the_connections_of_a_version_with_other_structs_are_counted_before_they_are_copied() {
+    void flow_count_is_read_from_an_expiry_map_with_another_layout() {
         try (BpfObject earlier = BpfObject.open("earlier", Clang.object(EARLIER));
                 Arena arena = Arena.ofConfined()) {
             earlier.load();
@@ -67,7 +67,7 @@ class MigrationTest {
     }
 
     @Test
-    void records_of_today_and_of_the_second_release_are_known_and_those_with_something_new_are_not() {
+    void current_and_second_release_layouts_are_known_and_an_unknown_field_is_not() {
         assertThat(RecordedFlows.isKnown(FlowAbi.Flow.LAYOUT)).isTrue();
         assertThat(RecordedFlows.isKnown(releasedRecord("scales"))).isTrue();
         assertThat(RecordedFlows.isKnown(releasedRecord("pad"))).isTrue();
@@ -75,7 +75,7 @@ class MigrationTest {
     }
 
     @Test
-    void all_that_is_copied_from_a_record_of_the_second_release_has_the_same_place_today() {
+    void copied_fields_of_the_second_release_have_unchanged_offsets() {
         assertThat(releasedRecord("scales").fields())
                 .filteredOn(field -> !Set.of("hop", "asked").contains(field.name()))
                 .isSubsetOf(FlowAbi.Flow.LAYOUT.fields());
@@ -115,8 +115,8 @@ class MigrationTest {
     @Test
     void a_table_that_stays_in_use_is_not_copied_into_itself() {
         try (BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1), Map.of());
-                FlowCommands orders = new FlowCommands(objects)) {
-            long now = orders.now();
+                FlowCommands commands = new FlowCommands(objects)) {
+            long now = commands.now();
             Jiffies jiffies = Jiffies.at(now, System.nanoTime());
             try (SettingsTable settings = new SettingsTable(objects.map(MapShape.SETTINGS))) {
                 settings.writeTimeouts(Settings.Timeouts.DEFAULT, jiffies);
@@ -126,19 +126,19 @@ class MigrationTest {
                         objects.map(MapShape.FLOWS).info().maxEntries());
             }
             long idle = 2L * jiffies.hz();
-            halfOpen(objects, orders, now - idle);
-            Migration migration = new Migration(new MapSets.Opened(objects.maps(), true), objects, orders);
+            halfOpen(objects, commands, now - idle);
+            Migration migration = new Migration(new MapSets.Opened(objects.maps(), true), objects, commands);
             migration.copyFlows();
             migration.complete(0);
             List<Long> seen = new ArrayList<>();
             FlowTable.walkRecords(objects.map(MapShape.FLOWS), stored -> seen.add(stored.get(FlowAbi.Flow.SEEN)));
             assertThat(seen).hasSize(1);
-            assertThat((int) (orders.now() - seen.getFirst())).isGreaterThanOrEqualTo((int) idle);
+            assertThat((int) (commands.now() - seen.getFirst())).isGreaterThanOrEqualTo((int) idle);
         }
     }
 
-    /** A connection whose SYN came at that time. */
-    private static void halfOpen(BpfObjects objects, FlowCommands orders, long seen) {
+    /** Inserts a half-open connection whose SYN arrived at the given time. */
+    private static void halfOpen(BpfObjects objects, FlowCommands commands, long seen) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment target = TargetAbi.Target.LAYOUT.allocate(arena);
             TargetAbi.Target.FAMILY.set(target, Abi.FAMILY_V4);
@@ -163,8 +163,8 @@ class MigrationTest {
                 EarlierFlow.UNCOUNTED,
                 EarlierFlow.Translation.NONE);
         List<Integer> results = new ArrayList<>();
-        long now = orders.now();
-        FlowCommands.Batch<EarlierFlow> batch = orders.batch(
+        long now = commands.now();
+        FlowCommands.Batch<EarlierFlow> batch = commands.batch(
                 (about, order) -> about.write(order, about.state(), now), (about, result) -> results.add(result));
         batch.add(flow);
         batch.run();

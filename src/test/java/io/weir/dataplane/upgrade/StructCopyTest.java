@@ -26,7 +26,7 @@ class StructCopyTest {
             """));
 
     @Test
-    void a_number_that_takes_fewer_bytes_now_keeps_its_value() {
+    void narrowed_field_keeps_its_value() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment before = arena.allocate(16, 8);
             before.set(ValueLayout.JAVA_INT, 4, 16_383);
