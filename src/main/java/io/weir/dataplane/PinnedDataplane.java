@@ -95,10 +95,7 @@ public final class PinnedDataplane implements AutoCloseable {
      * @param visitor returns false to stop
      */
     public void walk(BiPredicate<Flow, Optional<TranslatedSource>> visitor) {
-        KernelErrors.translate(() -> {
-            flowTable().walk(tracked -> visitor.test(tracked.flow(), tracked.source()));
-            return true;
-        });
+        KernelErrors.run(() -> flowTable().walk(tracked -> visitor.test(tracked.flow(), tracked.source())));
     }
 
     private FlowTable flowTable() {

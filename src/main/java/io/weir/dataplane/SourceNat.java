@@ -10,6 +10,7 @@ import io.weir.dataplane.host.Sysctls;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.dataplane.maps.ConfigTables;
 import io.weir.dataplane.maps.PortIndex;
+import io.weir.engine.image.ServiceOptions;
 import io.weir.linux.KernelException;
 import io.weir.linux.net.OwnAddresses;
 import io.weir.model.Cidr;
@@ -66,6 +67,15 @@ final class SourceNat {
         this.sizes = sizes;
         this.record = record;
         this.sysctls = new Sysctls(record);
+    }
+
+    /** Sets up what a listener with these options needs. */
+    void prepareFor(ServiceOptions options) {
+        if (options.has(ServiceOptions.Flag.FULL_NAT) || options.has(ServiceOptions.Flag.HAIRPIN)) {
+            start();
+        } else if (options.has(ServiceOptions.Flag.DSR)) {
+            startRouting();
+        }
     }
 
     synchronized void start() {

@@ -102,7 +102,6 @@ public final class DiagnosisAbi {
         public static final Field STATE = LAYOUT.field("state");
         public static final Field OWNER = LAYOUT.field("owner");
         public static final Field IS_OVER = LAYOUT.field("is_over");
-        public static final Field MODE = LAYOUT.field("mode");
         public static final Field CHOICE = LAYOUT.field("choice");
         public static final Field SOURCE = LAYOUT.field("source");
         public static final Field NEXT_HOP = LAYOUT.field("next_hop");

@@ -63,9 +63,4 @@ public record Jiffies(int hz) {
     public Duration since(long then, long now) {
         return duration(elapsed(then, now));
     }
-
-    /** The time between two readings. */
-    Duration between(long earlier, long later) {
-        return duration(later - earlier & WORD);
-    }
 }

@@ -49,4 +49,9 @@ public record Layout(String name, int size, List<Field> fields) {
     public MemorySegment allocate(Arena arena) {
         return arena.allocate(size, 8);
     }
+
+    /** Zeroed heap memory for one struct. */
+    public MemorySegment allocate() {
+        return MemorySegment.ofArray(new long[Math.ceilDiv(size, Long.BYTES)]).asSlice(0, size);
+    }
 }

@@ -1,5 +1,9 @@
 package io.weir.dataplane.abi;
 
+import io.weir.model.IpAddress;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+
 /** The structs of {@code bpf/abi/abi.h} for settings, events and the state of the host. */
 public final class NodeAbi {
 
@@ -70,6 +74,13 @@ public final class NodeAbi {
         public static final Field FAMILY = LAYOUT.field("family");
 
         private OwnAddress() {}
+
+        public static MemorySegment encode(IpAddress address, Arena arena) {
+            MemorySegment struct = LAYOUT.allocate(arena);
+            Addresses.write(struct, ADDRESS, address);
+            FAMILY.set(struct, Addresses.number(address.family()));
+            return struct;
+        }
     }
 
     /** The MAC address of another server of a VIP with direct server return. */

@@ -8,22 +8,15 @@ import io.weir.dataplane.maps.BpfObjects;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.image.Dataplane.Attachment;
 import io.weir.engine.image.Image;
-import io.weir.linux.Errno;
 import io.weir.linux.KernelException;
 import io.weir.linux.bpf.BpfLink;
-import io.weir.linux.bpf.BpfProgram;
 import io.weir.linux.bpf.TcDirection;
-import io.weir.linux.bpf.Xdp;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.NetworkLink;
 import io.weir.model.Settings.XdpMode;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -44,21 +37,19 @@ public final class Attachments {
 
     private final PinDirectory pins;
     private final TcHook tc;
+    private final XdpHook xdp;
     private final OwnedInterfaces owned;
     private final BpfObjects objects;
     private final AttachmentStatus status;
     private final Map<String, Request> requests = new HashMap<>();
 
-    /**
-     * @param hook the requested hook
-     * @param nic the nic at that time
-     */
+    /** A requested hook, with the NIC's properties at the time of the request. */
     private record Request(Image.Hook hook, Nic nic) {}
 
     /**
-     * The properties of a nic that decide whether its driver accepts XDP.
+     * The properties of a NIC that decide whether its driver accepts XDP.
      *
-     * @param offloads those of {@link NetworkInterfaces#offloads}
+     * @param offloads the result of {@link NetworkInterfaces#offloads}
      * @param members the members of a bond
      */
     private record Nic(int mtu, int offloads, Set<Integer> members) {
@@ -71,6 +62,7 @@ public final class Attachments {
     public Attachments(PinDirectory pins, TcHook tc, OwnedInterfaces owned, BpfObjects objects) {
         this.pins = pins;
         this.tc = tc;
+        this.xdp = new XdpHook(pins, objects);
         this.owned = owned;
         this.objects = objects;
         this.status = new AttachmentStatus(tc);
@@ -111,7 +103,7 @@ public final class Attachments {
         return hooks;
     }
 
-    /** All attached hooks by interface. Read only. */
+    /** Reads the attached hooks by interface name, without changing any pin or record. */
     public static Map<String, Image.Hook> look(PinDirectory pins, TcHook tc) {
         Set<String> names = new TreeSet<>(tc.unpinned());
         pins.links().keySet().forEach(link -> names.add(link.interfaceName()));
@@ -159,12 +151,12 @@ public final class Attachments {
         order.forEach(entry -> replaceTc(entry.getKey(), entry.getValue(), TcDirection.EGRESS, replaced));
     }
 
-    /** Loads what {@link #replacePrograms} will attach, so that a program that the kernel refuses is known before anything changes. */
+    /** Loads the programs that {@link #replacePrograms} needs, so that a verifier error occurs before any change. */
     public void loadPrograms() {
         HostLinks host = HostLinks.read();
         read().forEach((name, hook) -> {
             if (hook.mode() != XdpMode.TC) {
-                xdpProgram(link(host, name, hook.interfaceIndex()), hook.mode());
+                xdp.program(link(host, name, hook.interfaceIndex()), hook.mode());
             }
         });
     }
@@ -173,9 +165,7 @@ public final class Attachments {
         if (hook.mode() != XdpMode.TC) {
             // TC must be ready before XDP leaves packets to it.
             attachTc(name, hook.interfaceIndex(), TcDirection.INGRESS);
-            try (BpfLink link = BpfLink.open(xdpPin(name))) {
-                link.update(xdpProgram(link(HostLinks.read(), name, hook.interfaceIndex()), hook.mode()));
-            }
+            xdp.replace(link(HostLinks.read(), name, hook.interfaceIndex()), hook.mode());
             replaced.run();
         }
     }
@@ -188,7 +178,7 @@ public final class Attachments {
     }
 
     /**
-     * Attaches the data path to an interface in the given mode. Does nothing if it is attached so already. TC stays attached
+     * Attaches the data path to an interface in the given mode. Does nothing if it already has that mode. TC stays attached
      * while XDP is changed, so that no packet is missed.
      *
      * @throws DataplaneException if that is not possible; the former attachment stays then
@@ -215,7 +205,7 @@ public final class Attachments {
         }
     }
 
-    /** @throws DataplaneException if nothing can be attached there */
+    /** @throws DataplaneException if the interface is missing or does not carry Ethernet frames */
     public static void requirePossible(String name, Image.Hook hook) {
         HostLinks host = HostLinks.read();
         choose(host, link(host, name, hook.interfaceIndex()), hook);
@@ -227,53 +217,40 @@ public final class Attachments {
 
     /** An interface has only one XDP mode, so the old program is detached first. */
     private Attachment changeXdp(HostLinks host, NetworkLink link, XdpMode mode, Attachment wanted) {
-        Optional<XdpMode> former = xdpMode(link.name(), link.index());
+        Optional<XdpMode> former = XdpHook.mode(pins, link.name(), link.index());
         if (wanted.mode() == XdpMode.TC) {
-            detachXdp(link.name());
+            xdp.detach(link.name());
             return wanted;
         }
         if (former.filter(wanted.mode()::equals).isPresent()) {
             return wanted;
         }
         if (former.isEmpty()) {
-            Optional<DataplaneException> foreign = foreign(link);
+            Optional<DataplaneException> foreign = XdpHook.foreign(link);
             if (foreign.isPresent()) {
-                return instead(mode, ModeChoice.refused(Optional.empty(), "it has another program"), foreign.get());
+                if (mode != XdpMode.AUTO) {
+                    throw foreign.get();
+                }
+                return ModeChoice.refused(Optional.empty(), "it has another program");
             }
         }
-        detachXdp(link.name());
+        xdp.detach(link.name());
         try {
-            linkBelow(host, link, wanted.mode());
+            xdp.attach(host, link, wanted.mode());
             return wanted;
         } catch (KernelException refused) {
-            Attachment tc = ModeChoice.refused(NetworkInterfaces.driver(link.name()), refused.errorName());
-            boolean isAsked = mode != XdpMode.AUTO;
-            if (isAsked) {
-                former.ifPresent(before -> linkBelow(host, link, before));
+            Attachment fallback = ModeChoice.refused(NetworkInterfaces.driver(link.name()), refused.errorName());
+            if (mode == XdpMode.AUTO) {
+                return fallback;
             }
-            return instead(
-                    mode,
-                    tc,
-                    new DataplaneException(
-                            "interface " + link.name() + " cannot run "
-                                    + mode.name().toLowerCase(Locale.ROOT) + " XDP: " + tc.why()
-                                    + "; set :xdp-mode :auto, which falls back to TC",
-                            refused.errno(),
-                            refused));
+            former.ifPresent(before -> xdp.attach(host, link, before));
+            throw ModeChoice.cannotRun(link, mode, fallback.why(), refused);
         }
-    }
-
-    /** Throws the refusal if the settings name this mode. With {@code :auto}, the other mode is used. */
-    private static Attachment instead(XdpMode requests, Attachment other, DataplaneException refusal) {
-        if (requests != XdpMode.AUTO) {
-            throw refusal;
-        }
-        return other;
     }
 
     /**
-     * Attaches again where a nic has changed. With a larger MTU, the driver may drop packets that do not fit into an XDP buffer,
-     * and refuses XDP only when it is attached again. A nic that refused XDP may accept it now.
+     * Reattaches to each NIC whose properties have changed. With a larger MTU, the driver may drop packets that do not fit into an XDP buffer,
+     * and refuses XDP only when it is attached again. A NIC that refused XDP may accept it now.
      *
      * @param beforeDetach called with the interface's name before XDP is detached
      */
@@ -287,20 +264,21 @@ public final class Attachments {
         Map.copyOf(requests)
                 .forEach((name, before) -> host.named(name)
                         .filter(link -> link.index() == before.hook().interfaceIndex())
-                        .filter(link -> needsReattach(before.nic(), Nic.of(host, link), xdpMode(name, link.index())))
+                        .filter(link ->
+                                needsReattach(before.nic(), Nic.of(host, link), XdpHook.mode(pins, name, link.index())))
                         .ifPresent(link -> {
                             beforeDetach.accept(name);
-                            detachXdp(name);
+                            xdp.detach(name);
                             attachAgain(host, link, before.hook());
                         }));
     }
 
     /** With XDP, only the MTU matters. Without it, any change may make the driver accept it. */
-    private static boolean needsReattach(Nic before, Nic now, Optional<XdpMode> xdp) {
-        return xdp.isPresent() ? before.mtu() != now.mtu() : !before.equals(now);
+    private static boolean needsReattach(Nic before, Nic now, Optional<XdpMode> mode) {
+        return mode.isPresent() ? before.mtu() != now.mtu() : !before.equals(now);
     }
 
-    /** If XDP is refused now, TC stays. */
+    /** Falls back to TC if the driver now refuses XDP. */
     private void attachAgain(HostLinks host, NetworkLink link, Image.Hook hook) {
         try {
             attach(link.name(), hook);
@@ -312,61 +290,18 @@ public final class Attachments {
 
     /** Interfaces with Weir's XDP program. */
     public Set<String> withXdp() {
-        return pins.links().keySet().stream()
-                .filter(link -> link.hook() == LinkName.Hook.XDP)
-                .map(LinkName::interfaceName)
-                .collect(Collectors.toSet());
+        return xdp.interfaces();
     }
 
-    /** Detaches everything of Weir's from an interface, which may have been deleted. */
+    /** Detaches all of Weir's programs from an interface, which may have been deleted. */
     public void detach(String name) {
         int index = NetworkInterfaces.index(name).orElse(0);
-        detachXdp(name);
+        xdp.detach(name);
         tc.detach(name, index, TcDirection.INGRESS);
         tc.detach(name, index, TcDirection.EGRESS);
         status.remove(name);
         requests.remove(name);
         owned.release(name);
-    }
-
-    /**
-     * The kernel refuses XDP on an interface while an interface on top of it has XDP. So those are detached first and attached
-     * again; TC works meanwhile.
-     */
-    private void linkBelow(HostLinks host, NetworkLink link, XdpMode mode) {
-        Set<String> ours = withXdp();
-        Map<NetworkLink, XdpMode> above = new LinkedHashMap<>();
-        host.above(link).stream()
-                .filter(upper -> ours.contains(upper.name()))
-                .forEach(upper -> xdpMode(upper.name(), upper.index()).ifPresent(its -> above.put(upper, its)));
-        above.keySet().forEach(upper -> detachXdp(upper.name()));
-        try {
-            linkXdp(link, mode);
-        } finally {
-            above.forEach(this::linkXdp);
-        }
-    }
-
-    private void linkXdp(NetworkLink link, XdpMode mode) {
-        Xdp.Mode kernel = mode == XdpMode.NATIVE ? Xdp.Mode.NATIVE : Xdp.Mode.GENERIC;
-        try (BpfLink attached = BpfLink.xdp(xdpProgram(link, mode), link.index(), kernel)) {
-            attached.pin(xdpPin(link.name()));
-        }
-    }
-
-    private BpfProgram xdpProgram(NetworkLink link, XdpMode mode) {
-        return objects.program(ModeChoice.program(link, mode));
-    }
-
-    private static Optional<DataplaneException> foreign(NetworkLink link) {
-        return Xdp.query(link.index())
-                .map(foreign -> new DataplaneException(
-                        "interface " + link.name() + " already has an XDP program, number " + foreign.programId()
-                                + ", which is not ours: detach it (bpftool prog show id " + foreign.programId()
-                                + ", ip link set dev " + link.name()
-                                + (foreign.mode() == Xdp.Mode.GENERIC ? " xdpgeneric" : " xdp")
-                                + " off), or set :xdp-mode :tc",
-                        Errno.EBUSY));
     }
 
     /** @throws DataplaneException if another interface has this name now */
@@ -385,33 +320,8 @@ public final class Attachments {
         tc.attach(name, index, direction, objects.program(program));
     }
 
-    private void detachXdp(String name) {
-        PinDirectory.detachLink(xdpPin(name));
-    }
-
-    private Optional<XdpMode> xdpMode(String name, int index) {
-        return xdpMode(pins, name, index);
-    }
-
-    private static Optional<XdpMode> xdpMode(PinDirectory pins, String name, int index) {
-        Path pin = pins.link(new LinkName(LinkName.Hook.XDP, name));
-        if (!Files.exists(pin)) {
-            return Optional.empty();
-        }
-        try (BpfLink link = BpfLink.open(pin)) {
-            return link.info().interfaceIndex() != index
-                    ? Optional.empty()
-                    : Xdp.query(index)
-                            .map(attached -> attached.mode() == Xdp.Mode.NATIVE ? XdpMode.NATIVE : XdpMode.GENERIC);
-        }
-    }
-
     private static Optional<XdpMode> mode(PinDirectory pins, TcHook tc, String name, int index) {
-        return xdpMode(pins, name, index)
+        return XdpHook.mode(pins, name, index)
                 .or(() -> tc.isAttached(name, index, TcDirection.INGRESS) ? Optional.of(XdpMode.TC) : Optional.empty());
-    }
-
-    private Path xdpPin(String name) {
-        return pins.link(new LinkName(LinkName.Hook.XDP, name));
     }
 }

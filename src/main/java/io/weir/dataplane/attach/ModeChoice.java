@@ -118,14 +118,17 @@ public final class ModeChoice {
             String why = "the kernel refused to load the program " + program + ": " + refused.errorName()
                     + ", the log says why";
             if (wanted != XdpMode.AUTO) {
-                throw new DataplaneException(
-                        "interface " + link.name() + " cannot run "
-                                + wanted.name().toLowerCase(Locale.ROOT) + " XDP: " + why
-                                + "; set :xdp-mode :auto, which falls back to TC",
-                        refused.errno(),
-                        refused);
+                throw cannotRun(link, wanted, why, refused);
             }
             return new Attachment(XdpMode.TC, why);
         }
+    }
+
+    static DataplaneException cannotRun(NetworkLink link, XdpMode mode, String why, KernelException cause) {
+        return new DataplaneException(
+                "interface " + link.name() + " cannot run " + mode.name().toLowerCase(Locale.ROOT) + " XDP: " + why
+                        + "; set :xdp-mode :auto, which falls back to TC",
+                cause.errno(),
+                cause);
     }
 }

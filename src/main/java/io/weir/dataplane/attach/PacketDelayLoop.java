@@ -12,7 +12,6 @@ import io.weir.linux.bpf.TcDirection;
 import io.weir.linux.bpf.TcFilter;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.RateLimitedVeth;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -99,10 +98,8 @@ public final class PacketDelayLoop {
             DelayedBinding.writeTickInterface(objects, interfaceIndex);
             return;
         }
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment line = NodeAbi.WaitingLine.LAYOUT.allocate(arena);
-            NodeAbi.WaitingLine.INTERFACE.set(line, interfaceIndex);
-            objects.map(MapShape.WAITING_LINES).update(arena.allocate(4, 4), line);
-        }
+        MemorySegment line = NodeAbi.WaitingLine.LAYOUT.allocate();
+        NodeAbi.WaitingLine.INTERFACE.set(line, interfaceIndex);
+        objects.map(MapShape.WAITING_LINES).put(0, line);
     }
 }

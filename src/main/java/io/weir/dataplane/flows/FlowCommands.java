@@ -6,7 +6,7 @@ import io.weir.dataplane.maps.BpfObjects;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.BpfProgram;
 import io.weir.linux.bpf.MappedArray;
-import java.lang.foreign.Arena;
+import io.weir.model.Flow;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
@@ -49,12 +49,23 @@ public final class FlowCommands implements AutoCloseable {
         batch.run();
     }
 
+    /** Deletes flows. The data path does that itself, so that no flow's end is counted twice. */
+    public void end(List<Flow> flows) {
+        runAll(flows, (flow, command) -> {
+            FlowCommandCodec.writeEnds(
+                    command,
+                    flow.client(),
+                    flow.vip(),
+                    flow.target(),
+                    flow.protocol().number());
+            FlowCommandAbi.FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_END);
+        });
+    }
+
     /** Returns the BPF clock, in jiffies. */
     public long now() {
         run(new byte[0]);
-        try (Arena arena = Arena.ofConfined()) {
-            return FlowCommandAbi.ShadowState.JIFFIES.get(state.element(arena));
-        }
+        return FlowCommandAbi.ShadowState.JIFFIES.get(state.get(0));
     }
 
     /** @param given consecutive commands, which are overwritten with the data path's responses */

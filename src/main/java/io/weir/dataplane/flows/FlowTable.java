@@ -5,6 +5,8 @@ import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.StoredFlow;
+import io.weir.dataplane.abi.Tunnel;
+import io.weir.dataplane.abi.VipFilter;
 import io.weir.dataplane.maps.Counters;
 import io.weir.dataplane.maps.SettingsTable;
 import io.weir.dataplane.maps.SourceTable;
@@ -20,9 +22,11 @@ import java.lang.foreign.ValueLayout;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
@@ -107,6 +111,25 @@ public final class FlowTable {
             return true;
         });
         return oldest;
+    }
+
+    /** Adds the VIPs of all records to a filter. */
+    public static void addVips(BpfMap table, VipFilter filter) {
+        walkRecords(table, stored -> {
+            filter.add(Optional.of(stored.vip().address()));
+            return true;
+        });
+    }
+
+    /** Returns the numbers of the source addresses that records use. */
+    public static Set<Integer> sourceNumbers(BpfMap table) {
+        Set<Integer> numbers = new HashSet<>();
+        walkRecords(table, stored -> {
+            numbers.add(stored.getInt(FlowAbi.Flow.SOURCE));
+            numbers.add(Tunnel.source(stored.tunnel()));
+            return true;
+        });
+        return numbers;
     }
 
     /** Starts a resumable scan of the buckets. */

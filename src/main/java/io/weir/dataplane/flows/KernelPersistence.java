@@ -40,7 +40,7 @@ public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock)
         List<Key> expired = new ArrayList<>();
         map.forEach((key, value) -> entry(key(key), value, now)
                 .ifPresentOrElse(
-                        entry -> visitor.accept(entry, between(Persistence.CHANGED.get(value), now)),
+                        entry -> visitor.accept(entry, jiffies.since(Persistence.CHANGED.get(value), now)),
                         () -> expired.add(key(key))));
         each(expired, (key, struct, value) -> {
             if (map.lookup(struct, value) && entry(key, value, now).isEmpty()) {
@@ -130,7 +130,7 @@ public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock)
 
     /** Returns empty if the entry has expired. */
     private Optional<PersistenceEntry> entry(Key key, MemorySegment value, long now) {
-        Duration left = between(now, Persistence.EXPIRES.get(value));
+        Duration left = jiffies.since(now, Persistence.EXPIRES.get(value));
         Optional<Endpoint> server = Optional.of(Persistence.FAMILY.getInt(value))
                 .filter(family -> family != 0)
                 .map(family -> new Endpoint(
@@ -139,10 +139,7 @@ public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock)
                         Persistence.PORT.getInt(value)));
         return left.isZero()
                 ? Optional.empty()
-                : Optional.of(new PersistenceEntry(key, server, between(Persistence.SINCE.get(value), now), left));
-    }
-
-    private Duration between(long earlier, long later) {
-        return Duration.ofMillis(Math.max(0, (int) (later - earlier)) * 1000L / jiffies.hz());
+                : Optional.of(
+                        new PersistenceEntry(key, server, jiffies.since(Persistence.SINCE.get(value), now), left));
     }
 }

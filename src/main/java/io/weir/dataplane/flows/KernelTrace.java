@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.dataplane.flows;
 
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-
 import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.DiagnosisAbi;
 import io.weir.dataplane.abi.Field;
@@ -20,7 +18,6 @@ import io.weir.stats.IndexLookup;
 import io.weir.stats.diagnosis.Frame;
 import io.weir.stats.diagnosis.Inspection;
 import io.weir.stats.diagnosis.TracedPacket;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;
@@ -66,28 +63,26 @@ final class KernelTrace implements Inspection.Trace {
     }
 
     private static void write(Inspection.Filter filter, BpfMap filters) {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment struct = DiagnosisAbi.TraceFilter.LAYOUT.allocate(arena);
-            filter.client().ifPresent(prefix -> {
-                byte[] ones = prefix.address().bytes();
-                Arrays.fill(ones, (byte) -1);
-                Addresses.write(struct, DiagnosisAbi.TraceFilter.CLIENT, prefix.address());
-                Addresses.write(
-                        struct,
-                        DiagnosisAbi.TraceFilter.MASK,
-                        new Cidr(IpAddress.ofBytes(ones), prefix.prefixLength()).address());
-                DiagnosisAbi.TraceFilter.FAMILY.set(
-                        struct, Addresses.number(prefix.address().family()));
-            });
-            filter.target().ifPresent(target -> {
-                Addresses.write(struct, DiagnosisAbi.TraceFilter.TARGET, target.address());
-                DiagnosisAbi.TraceFilter.TARGET_PORT.set(struct, target.port());
-                DiagnosisAbi.TraceFilter.TARGET_FAMILY.set(
-                        struct, Addresses.number(target.address().family()));
-            });
-            DiagnosisAbi.TraceFilter.PROXY.set(struct, filter.proxy().orElse(DiagnosisAbi.NO_PROXY));
-            filters.update(arena.allocateFrom(JAVA_INT, 0), struct);
-        }
+        MemorySegment struct = DiagnosisAbi.TraceFilter.LAYOUT.allocate();
+        filter.client().ifPresent(prefix -> {
+            byte[] ones = prefix.address().bytes();
+            Arrays.fill(ones, (byte) -1);
+            Addresses.write(struct, DiagnosisAbi.TraceFilter.CLIENT, prefix.address());
+            Addresses.write(
+                    struct,
+                    DiagnosisAbi.TraceFilter.MASK,
+                    new Cidr(IpAddress.ofBytes(ones), prefix.prefixLength()).address());
+            DiagnosisAbi.TraceFilter.FAMILY.set(
+                    struct, Addresses.number(prefix.address().family()));
+        });
+        filter.target().ifPresent(target -> {
+            Addresses.write(struct, DiagnosisAbi.TraceFilter.TARGET, target.address());
+            DiagnosisAbi.TraceFilter.TARGET_PORT.set(struct, target.port());
+            DiagnosisAbi.TraceFilter.TARGET_FAMILY.set(
+                    struct, Addresses.number(target.address().family()));
+        });
+        DiagnosisAbi.TraceFilter.PROXY.set(struct, filter.proxy().orElse(DiagnosisAbi.NO_PROXY));
+        filters.put(0, struct);
     }
 
     private void renew() {

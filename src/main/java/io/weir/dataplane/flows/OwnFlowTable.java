@@ -86,12 +86,9 @@ public final class OwnFlowTable implements OwnFlows {
 
     @Override
     public void probeIdle() {
-        KernelErrors.translate(() -> {
-            commands.runAll(
-                    List.of(FlowCommandAbi.ORDER_PROBE_ALL),
-                    (work, command) -> FlowCommandAbi.FlowOrder.WORK.set(command, work));
-            return true;
-        });
+        KernelErrors.run(() -> commands.runAll(
+                List.of(FlowCommandAbi.ORDER_PROBE_ALL),
+                (work, command) -> FlowCommandAbi.FlowOrder.WORK.set(command, work)));
     }
 
     @Override

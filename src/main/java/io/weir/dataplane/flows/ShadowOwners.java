@@ -1,14 +1,13 @@
 package io.weir.dataplane.flows;
 
+import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.model.NodeId;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -16,6 +15,9 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.IntToLongFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Assigns numbers, starting at 1, to the peers that own shadows. A number is written to a map with the peer's name
@@ -31,12 +33,13 @@ final class ShadowOwners {
     ShadowOwners(BpfMap map, IntToLongFunction shadowCount) {
         this.map = map;
         this.shadowCount = shadowCount;
-        for (int number = 1; number < FlowCommandAbi.SHADOW_OWNERS; number++) {
-            if (shadowCount.applyAsLong(number) > 0) {
-                int found = number;
-                name(map, number).ifPresent(owner -> numbers.put(owner, found));
-            }
-        }
+        inUse().forEach(number -> name(map, number).ifPresent(owner -> numbers.put(owner, number)));
+    }
+
+    private Stream<Integer> inUse() {
+        return IntStream.range(1, FlowCommandAbi.SHADOW_OWNERS)
+                .filter(number -> shadowCount.applyAsLong(number) > 0)
+                .boxed();
     }
 
     /** Peers that have shadows. */
@@ -52,13 +55,7 @@ final class ShadowOwners {
 
     /** Returns the owner numbers that have shadows but no known peer. */
     Set<Integer> nameless() {
-        Set<Integer> nameless = new HashSet<>();
-        for (int number = 1; number < FlowCommandAbi.SHADOW_OWNERS; number++) {
-            if (shadowCount.applyAsLong(number) > 0 && !numbers.containsValue(number)) {
-                nameless.add(number);
-            }
-        }
-        return nameless;
+        return inUse().filter(number -> !numbers.containsValue(number)).collect(Collectors.toSet());
     }
 
     /** The peer's number, if it has one. */
@@ -86,13 +83,9 @@ final class ShadowOwners {
     }
 
     private OptionalInt free() {
-        HashSet<Integer> taken = new HashSet<>(numbers.values());
-        for (int number = 1; number < FlowCommandAbi.SHADOW_OWNERS; number++) {
-            if (!taken.contains(number) && shadowCount.applyAsLong(number) == 0) {
-                return OptionalInt.of(number);
-            }
-        }
-        return OptionalInt.empty();
+        return IntStream.range(1, FlowCommandAbi.SHADOW_OWNERS)
+                .filter(number -> !numbers.containsValue(number) && shadowCount.applyAsLong(number) == 0)
+                .findFirst();
     }
 
     /** See {@link io.weir.flow.Shadows#table}. */
@@ -101,10 +94,8 @@ final class ShadowOwners {
         if (number.isEmpty()) {
             return OptionalLong.empty();
         }
-        try (Arena arena = Arena.ofConfined()) {
-            long table = FlowCommandAbi.ShadowOwner.TABLE.get(read(map, number.getAsInt(), arena));
-            return table == 0 ? OptionalLong.empty() : OptionalLong.of(table);
-        }
+        long table = FlowCommandAbi.ShadowOwner.TABLE.get(map.get(number.getAsInt()));
+        return table == 0 ? OptionalLong.empty() : OptionalLong.of(table);
     }
 
     /**
@@ -115,11 +106,9 @@ final class ShadowOwners {
     }
 
     static Optional<NodeId> name(BpfMap map, int number) {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment entry = read(map, number, arena);
-            byte[] name = new byte[FlowCommandAbi.ShadowOwner.NAME.size()];
-            MemorySegment.copy(
-                    entry, ValueLayout.JAVA_BYTE, FlowCommandAbi.ShadowOwner.NAME.offset(), name, 0, name.length);
+        Field field = FlowCommandAbi.ShadowOwner.NAME;
+        byte[] name = map.get(number).asSlice(field.offset(), field.size()).toArray(ValueLayout.JAVA_BYTE);
+        try {
             String text = new String(name, StandardCharsets.US_ASCII).replace("\0", "");
             return text.isEmpty() ? Optional.empty() : Optional.of(new NodeId(text));
         } catch (IllegalArgumentException unnamed) {
@@ -127,24 +116,11 @@ final class ShadowOwners {
         }
     }
 
-    private static MemorySegment read(BpfMap map, int number, Arena arena) {
-        MemorySegment entry = FlowCommandAbi.ShadowOwner.LAYOUT.allocate(arena);
-        map.lookup(key(number, arena), entry);
-        return entry;
-    }
-
     private void write(int number, NodeId owner, long table) {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment entry = FlowCommandAbi.ShadowOwner.LAYOUT.allocate(arena);
-            FlowCommandAbi.ShadowOwner.TABLE.set(entry, table);
-            byte[] name = owner.name().getBytes(StandardCharsets.US_ASCII);
-            MemorySegment.copy(
-                    name, 0, entry, ValueLayout.JAVA_BYTE, FlowCommandAbi.ShadowOwner.NAME.offset(), name.length);
-            map.update(key(number, arena), entry);
-        }
-    }
-
-    private static MemorySegment key(int number, Arena arena) {
-        return arena.allocateFrom(ValueLayout.JAVA_INT, number);
+        MemorySegment entry = FlowCommandAbi.ShadowOwner.LAYOUT.allocate();
+        FlowCommandAbi.ShadowOwner.TABLE.set(entry, table);
+        byte[] name = owner.name().getBytes(StandardCharsets.US_ASCII);
+        entry.asSlice(FlowCommandAbi.ShadowOwner.NAME.offset()).copyFrom(MemorySegment.ofArray(name));
+        map.put(number, entry);
     }
 }

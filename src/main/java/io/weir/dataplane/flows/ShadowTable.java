@@ -12,7 +12,6 @@ import io.weir.flow.FlowRecord;
 import io.weir.flow.Shadows;
 import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
-import java.lang.foreign.Arena;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -201,9 +200,7 @@ public final class ShadowTable implements Shadows, AutoCloseable {
     @Override
     public long capacity() {
         // Not through SettingsTable: mapping and unmapping its memory takes fifty times as long.
-        try (Arena arena = Arena.ofConfined()) {
-            return NodeAbi.Settings.MAX_FLOWS.get(objects.map(MapShape.SETTINGS).element(arena));
-        }
+        return NodeAbi.Settings.MAX_FLOWS.get(objects.map(MapShape.SETTINGS).get(0));
     }
 
     private long walk(int work, NodeId owner, Predicate<FlowRecord> which) {
@@ -238,9 +235,7 @@ public final class ShadowTable implements Shadows, AutoCloseable {
     }
 
     private long read(Field field, int index) {
-        try (Arena arena = Arena.ofConfined()) {
-            return field.get(objects.map(MapShape.SHADOW_STATE).element(arena), index);
-        }
+        return field.get(objects.map(MapShape.SHADOW_STATE).get(0), index);
     }
 
     /** The flows stay in the kernel: packets promote them while no process runs, and the next process takes them over. */

@@ -7,7 +7,6 @@ import io.weir.dataplane.maps.TargetTable;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
-import java.lang.foreign.Arena;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Optional;
@@ -52,7 +51,7 @@ public final class ShadowTargets implements AutoCloseable {
 
     /** Whether a shadow used this target at the last scan. Returns true while there is no recent result. */
     public synchronized boolean has(int target) {
-        if (isEmpty()) {
+        if (FlowCommandAbi.ShadowState.ALL.get(maps.apply(MapShape.SHADOW_STATE).get(0)) == 0) {
             return false;
         }
         if (idle.isPresent() && nanos.getAsLong() - walked < FRESH_NANOS) {
@@ -70,14 +69,6 @@ public final class ShadowTargets implements AutoCloseable {
 
     private static Endpoint zoneless(Endpoint target) {
         return new Endpoint(target.address(), Optional.empty(), target.port());
-    }
-
-    private boolean isEmpty() {
-        try (Arena arena = Arena.ofConfined()) {
-            return FlowCommandAbi.ShadowState.ALL.get(
-                            maps.apply(MapShape.SHADOW_STATE).element(arena))
-                    == 0;
-        }
     }
 
     private void walk() {

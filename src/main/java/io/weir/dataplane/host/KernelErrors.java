@@ -19,6 +19,15 @@ public final class KernelErrors {
         }
     }
 
+    /** Like {@link #translate(Supplier)}, for work without a result. */
+    public static void run(Runnable work) {
+        try {
+            work.run();
+        } catch (KernelException refused) {
+            throw translate(refused);
+        }
+    }
+
     public static DataplaneException translate(KernelException refused) {
         return translate(KernelRequirements.ofThisHost(), refused);
     }

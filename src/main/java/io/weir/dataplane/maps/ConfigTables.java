@@ -46,18 +46,9 @@ public final class ConfigTables implements AutoCloseable {
     /** @param sourcesOfFlows supplies the numbers of the source addresses that flows use */
     public ConfigTables(Function<String, BpfMap> maps, Supplier<Set<Integer>> sourcesOfFlows) {
         this.sources = new SourceTable(maps, () -> usedSources(sourcesOfFlows.get()));
-        this.targets = new TargetTable(
-                maps.apply(MapShape.TARGETS),
-                maps.apply(MapShape.TARGET_INDICES),
-                maps.apply(MapShape.TARGET_COUNTERS));
-        this.slots =
-                new SlotTable(maps.apply(MapShape.SLOTS), maps.apply(MapShape.MEMBERS), maps.apply(MapShape.GROUPS));
-        this.services = new ServiceTable(
-                maps.apply(MapShape.SERVICES),
-                maps.apply(MapShape.RANGES),
-                maps.apply(MapShape.ROUTES),
-                sources,
-                () -> SourceTable.reader(maps));
+        this.targets = new TargetTable(maps);
+        this.slots = new SlotTable(maps);
+        this.services = new ServiceTable(maps, sources);
         this.names =
                 new SniTable(maps.apply(MapShape.SNI_ROUTES), maps.apply(MapShape.HELLO_COUNTS), services::proxies);
         this.ports = new PortTable(maps.apply(MapShape.PORTS));
@@ -69,10 +60,7 @@ public final class ConfigTables implements AutoCloseable {
         this.loads = new LoadTable(maps.apply(MapShape.LOADS));
         this.jiffies = settings.jiffies();
         this.connections = new ConnectionTable(
-                maps.apply(MapShape.CONNECTIONS),
-                maps.apply(MapShape.FAILURE_COUNTS),
-                services::proxies,
-                () -> targets.read().keySet());
+                maps, services::proxies, () -> targets.read().keySet());
     }
 
     /**

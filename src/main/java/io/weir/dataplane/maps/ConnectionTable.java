@@ -1,6 +1,7 @@
 package io.weir.dataplane.maps;
 
 import io.weir.dataplane.abi.DiagnosisAbi;
+import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.TargetAbi;
 import io.weir.linux.bpf.BpfMap;
 import java.lang.foreign.Arena;
@@ -8,6 +9,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -31,10 +33,9 @@ final class ConnectionTable {
      * @param proxies supplies the proxy numbers in use
      * @param targets supplies the target indices in use
      */
-    ConnectionTable(
-            BpfMap connections, BpfMap failures, Supplier<Set<Integer>> proxies, Supplier<Set<Integer>> targets) {
-        this.connections = connections;
-        this.failures = failures;
+    ConnectionTable(Function<String, BpfMap> maps, Supplier<Set<Integer>> proxies, Supplier<Set<Integer>> targets) {
+        this.connections = maps.apply(MapShape.CONNECTIONS);
+        this.failures = maps.apply(MapShape.FAILURE_COUNTS);
         this.proxies = proxies;
         this.targets = targets;
     }

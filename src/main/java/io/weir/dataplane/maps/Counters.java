@@ -123,6 +123,17 @@ public final class Counters implements DataPathCounts {
         return targets;
     }
 
+    public Map<Integer, Tally> tallies(Set<Integer> indices) {
+        Map<Integer, Tally> tallies = new HashMap<>();
+        targetCounts(indices).forEach((index, counts) -> tallies.put(index, counts.tally()));
+        return tallies;
+    }
+
+    /** The highest proxy number that has connection counts, or 0. */
+    public int highestProxy() {
+        return connections().keySet().stream().mapToInt(Place::proxy).max().orElse(0);
+    }
+
     private static TargetCounts counts(BpfMap map, MemorySegment value, int open) {
         return new TargetCounts(
                 sum(map, value, TargetAbi.TargetCounters.PACKETS, FlowAbi.DIRECTION_FORWARD),
@@ -150,11 +161,7 @@ public final class Counters implements DataPathCounts {
 
     private long sumOfTarget(int index, Field field) {
         BpfMap map = maps.apply(MapShape.TARGET_COUNTERS);
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment value = arena.allocate(map.valueSize(), 8);
-            map.lookup(arena.allocateFrom(JAVA_INT, index), value);
-            return sum(map, value, field, 0);
-        }
+        return sum(map, map.get(index), field, 0);
     }
 
     /** The open connections of one proxy to a target. */
@@ -192,7 +199,7 @@ public final class Counters implements DataPathCounts {
         Map<Place, Connections> counts = new HashMap<>();
         BpfMap map = maps.apply(MapShape.CONNECTIONS);
         map.forEach((key, value) -> counts.put(
-                new Place(TargetAbi.ConnectionKey.PROXY.getInt(key), TargetAbi.ConnectionKey.TARGET.getInt(key)),
+                place(key),
                 new Connections(
                         sum(map, value, TargetAbi.ConnectionCounts.OPENED, 0),
                         sum(map, value, TargetAbi.ConnectionCounts.OPEN, 0))));
@@ -205,8 +212,7 @@ public final class Counters implements DataPathCounts {
         Map<Place, Traffic> traffic = new HashMap<>();
         BpfMap pairs = maps.apply(MapShape.CONNECTIONS);
         pairs.forEach((key, value) -> {
-            Place place =
-                    new Place(TargetAbi.ConnectionKey.PROXY.getInt(key), TargetAbi.ConnectionKey.TARGET.getInt(key));
+            Place place = place(key);
             if (indices.contains(place.target())) {
                 long open = Math.max(0, sum(pairs, value, TargetAbi.ConnectionCounts.OPEN, 0));
                 traffic.put(place, new Traffic(open, Traffic.NONE.forward(), Traffic.NONE.reverse()));
@@ -254,9 +260,8 @@ public final class Counters implements DataPathCounts {
     public Map<Place, Long> sourcePorts() {
         Map<Place, Long> counts = new HashMap<>();
         BpfMap map = maps.apply(MapShape.CONNECTIONS);
-        map.forEach((key, value) -> counts.put(
-                new Place(TargetAbi.ConnectionKey.PROXY.getInt(key), TargetAbi.ConnectionKey.TARGET.getInt(key)),
-                Math.max(0, sum(map, value, TargetAbi.ConnectionCounts.PORTS, 0))));
+        map.forEach((key, value) ->
+                counts.put(place(key), Math.max(0, sum(map, value, TargetAbi.ConnectionCounts.PORTS, 0))));
         return counts;
     }
 
@@ -299,16 +304,13 @@ public final class Counters implements DataPathCounts {
     }
 
     public Expiry expiry() {
-        BpfMap map = maps.apply(MapShape.EXPIRY);
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment value = map.element(arena);
-            return new Expiry(
-                    NodeAbi.Expiry.FLOWS.get(value),
-                    NodeAbi.Expiry.EXPIRED.get(value),
-                    NodeAbi.Expiry.SLICES.get(value),
-                    NodeAbi.Expiry.ROUNDS.get(value),
-                    NodeAbi.Expiry.HALF_OPEN.get(value));
-        }
+        MemorySegment value = maps.apply(MapShape.EXPIRY).get(0);
+        return new Expiry(
+                NodeAbi.Expiry.FLOWS.get(value),
+                NodeAbi.Expiry.EXPIRED.get(value),
+                NodeAbi.Expiry.SLICES.get(value),
+                NodeAbi.Expiry.ROUNDS.get(value),
+                NodeAbi.Expiry.HALF_OPEN.get(value));
     }
 
     @Override
@@ -332,26 +334,18 @@ public final class Counters implements DataPathCounts {
     /** Counts the records that were dropped by a rate limit ({@code enum budget_number}) or its full ring buffer. */
     public long omitted(int budget) {
         BpfMap map = maps.apply(MapShape.OMITTED);
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment value = arena.allocate(map.valueSize(), 8);
-            map.lookup(arena.allocateFrom(JAVA_INT, budget), value);
-            return sum(map, value);
-        }
+        return sum(map, map.get(budget));
     }
 
     @Override
     public long eventsLost() {
         BpfMap map = maps.apply(MapShape.EVENTS_LOST);
-        try (Arena arena = Arena.ofConfined()) {
-            return sum(map, map.element(arena));
-        }
+        return sum(map, map.get(0));
     }
 
     /** Returns the BPF clock at the last run of the expiry timer, at most 50 ms ago. */
     public static long jiffies(BpfMap expiry) {
-        try (Arena arena = Arena.ofConfined()) {
-            return NodeAbi.Expiry.JIFFIES.get(expiry.element(arena));
-        }
+        return NodeAbi.Expiry.JIFFIES.get(expiry.get(0));
     }
 
     private static long sum(BpfMap map, MemorySegment value) {
@@ -372,5 +366,11 @@ public final class Counters implements DataPathCounts {
 
     private static MemorySegment ofCpu(BpfMap map, MemorySegment value, int cpu) {
         return value.asSlice((long) cpu * map.cpuStride(), map.cpuStride());
+    }
+
+    private static Place place(MemorySegment connectionKey) {
+        return new Place(
+                TargetAbi.ConnectionKey.PROXY.getInt(connectionKey),
+                TargetAbi.ConnectionKey.TARGET.getInt(connectionKey));
     }
 }

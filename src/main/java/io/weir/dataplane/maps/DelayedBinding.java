@@ -4,7 +4,6 @@ import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.Layout;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.linux.bpf.BpfMap;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.security.SecureRandom;
 import java.util.Optional;
@@ -34,31 +33,27 @@ public final class DelayedBinding {
      */
     public static Optional<String> start(BpfObjects objects) {
         BpfMap map = objects.map(MapShape.HELLO_STATE);
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment state = map.element(arena);
-            if (KEY.get(state, 0) == 0) {
-                SecureRandom random = new SecureRandom();
-                KEY.set(state, 0, random.nextLong() | 1);
-                KEY.set(state, 1, random.nextLong());
-                map.update(arena.allocate(4, 4), state);
-            }
-            Optional<String> refusal = objects.refusal(BpfObjects.HELLO);
-            if (refusal.isPresent()) {
-                objects.map(MapShape.HELLO_PROGRAM).delete(arena.allocate(4, 4));
-            } else {
-                objects.program(BpfObjects.HELLO).putInto(objects.map(MapShape.HELLO_PROGRAM), 0);
-            }
-            return refusal;
+        MemorySegment state = map.get(0);
+        if (KEY.get(state, 0) == 0) {
+            SecureRandom random = new SecureRandom();
+            KEY.set(state, 0, random.nextLong() | 1);
+            KEY.set(state, 1, random.nextLong());
+            map.put(0, state);
         }
+        Optional<String> refusal = objects.refusal(BpfObjects.HELLO);
+        if (refusal.isPresent()) {
+            objects.map(MapShape.HELLO_PROGRAM).remove(0);
+        } else {
+            objects.program(BpfObjects.HELLO).putInto(objects.map(MapShape.HELLO_PROGRAM), 0);
+        }
+        return refusal;
     }
 
     /** @param interfaceIndex the interface that loops the tick packet, or 0 if there is none */
     public static void writeTickInterface(BpfObjects objects, int interfaceIndex) {
         BpfMap map = objects.map(MapShape.HELLO_STATE);
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment state = map.element(arena);
-            INTERFACE.set(state, interfaceIndex);
-            map.update(arena.allocate(4, 4), state);
-        }
+        MemorySegment state = map.get(0);
+        INTERFACE.set(state, interfaceIndex);
+        map.put(0, state);
     }
 }

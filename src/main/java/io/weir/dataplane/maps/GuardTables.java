@@ -52,7 +52,7 @@ public final class GuardTables {
         remove(index);
         if (!uses.containsKey(address)) {
             try (Arena arena = Arena.ofConfined()) {
-                hosts.update(key(address, arena), arena.allocateFrom(JAVA_INT, 1));
+                hosts.update(NodeAbi.OwnAddress.encode(address, arena), arena.allocateFrom(JAVA_INT, 1));
             }
         }
         uses.merge(address, 1, Integer::sum);
@@ -73,7 +73,7 @@ public final class GuardTables {
 
     private void delete(Collection<IpAddress> addresses) {
         try (Arena arena = Arena.ofConfined()) {
-            addresses.forEach(address -> hosts.delete(key(address, arena)));
+            addresses.forEach(address -> hosts.delete(NodeAbi.OwnAddress.encode(address, arena)));
         }
     }
 
@@ -94,16 +94,7 @@ public final class GuardTables {
     void putLinks(Set<Integer> wanted) {
         Set<Integer> gone = links();
         gone.removeAll(wanted);
-        try (Arena arena = Arena.ofConfined()) {
-            wanted.forEach(link -> links.update(arena.allocateFrom(JAVA_INT, link), arena.allocateFrom(JAVA_INT, 1)));
-            gone.forEach(link -> links.delete(arena.allocateFrom(JAVA_INT, link)));
-        }
-    }
-
-    private static MemorySegment key(IpAddress address, Arena arena) {
-        MemorySegment key = NodeAbi.OwnAddress.LAYOUT.allocate(arena);
-        Addresses.write(key, NodeAbi.OwnAddress.ADDRESS, address);
-        NodeAbi.OwnAddress.FAMILY.set(key, Addresses.number(address.family()));
-        return key;
+        wanted.forEach(link -> links.put(link, MemorySegment.ofArray(new int[] {1})));
+        gone.forEach(links::remove);
     }
 }

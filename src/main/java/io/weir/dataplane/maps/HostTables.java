@@ -68,12 +68,9 @@ public final class HostTables {
     /** Stops XDP redirects to an interface. */
     public void stopRedirects(String name) {
         HostLinks host = HostLinks.read();
-        host.named(name).ifPresent(link -> {
-            try (Arena arena = Arena.ofConfined()) {
-                int flags = host.flags(link) & ~NodeAbi.LINK_REDIRECT;
-                links.update(arena.allocateFrom(JAVA_INT, link.index()), linkValue(host, link, flags, arena));
-            }
-        });
+        host.named(name)
+                .ifPresent(link ->
+                        links.put(link.index(), linkValue(host, link, host.flags(link) & ~NodeAbi.LINK_REDIRECT)));
     }
 
     private void writeLinks(HostLinks host, Set<String> attached, Set<String> ours) {
@@ -84,15 +81,15 @@ public final class HostTables {
                         | (isOurs(host, link, ours) ? NodeAbi.LINK_OURS : 0)
                         | (attached.contains(link.name()) ? NodeAbi.LINK_TRANSLATES : 0);
                 flags = isRefusing(index) ? flags & ~NodeAbi.LINK_REDIRECT : flags;
-                wanted.put(key(arena.allocateFrom(JAVA_INT, index)), bytes(linkValue(host, link, flags, arena)));
+                wanted.put(key(arena.allocateFrom(JAVA_INT, index)), bytes(linkValue(host, link, flags)));
             });
         }
         replace(links, wanted);
     }
 
     /** Returns the value to write and remembers it for {@link #isRefusing}. */
-    private MemorySegment linkValue(HostLinks host, NetworkLink link, int flags, Arena arena) {
-        MemorySegment value = NodeAbi.Link.LAYOUT.allocate(arena);
+    private MemorySegment linkValue(HostLinks host, NetworkLink link, int flags) {
+        MemorySegment value = NodeAbi.Link.LAYOUT.allocate();
         written.put(link.index(), flags);
         NodeAbi.Link.FLAGS.set(value, flags);
         NodeAbi.Link.MASTER.set(value, host.bond(link));
@@ -103,21 +100,13 @@ public final class HostTables {
     private boolean isRefusing(int index) {
         long now = System.nanoTime();
         boolean hadFlag = (written.getOrDefault(index, 0) & NodeAbi.LINK_REDIRECT) != 0;
-        if (hadFlag && (flagsOf(index) & NodeAbi.LINK_REDIRECT) == 0) {
+        if (hadFlag && (NodeAbi.Link.FLAGS.getInt(links.get(index)) & NodeAbi.LINK_REDIRECT) == 0) {
             int times =
                     Optional.ofNullable(refusals.get(index)).map(Refusal::times).orElse(0);
             long pause = REFUSED.toNanos() << Math.min(times, MOST_DOUBLINGS);
             refusals.put(index, new Refusal(now + pause, times + 1));
         }
         return refusals.containsKey(index) && now - refusals.get(index).until() < 0;
-    }
-
-    private int flagsOf(int index) {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment value = NodeAbi.Link.LAYOUT.allocate(arena);
-            links.lookup(arena.allocateFrom(JAVA_INT, index), value);
-            return NodeAbi.Link.FLAGS.getInt(value);
-        }
     }
 
     /** Frames for a bond arrive at its members. */
@@ -154,11 +143,7 @@ public final class HostTables {
         Map<ByteBuffer, byte[]> wanted = new HashMap<>();
         try (Arena arena = Arena.ofConfined()) {
             for (byte[] address : OwnAddresses.all()) {
-                IpAddress own = IpAddress.ofBytes(address);
-                MemorySegment struct = NodeAbi.OwnAddress.LAYOUT.allocate(arena);
-                Addresses.write(struct, NodeAbi.OwnAddress.ADDRESS, own);
-                NodeAbi.OwnAddress.FAMILY.set(struct, Addresses.number(own.family()));
-                wanted.put(key(struct), PRESENT);
+                wanted.put(key(NodeAbi.OwnAddress.encode(IpAddress.ofBytes(address), arena)), PRESENT);
             }
         }
         replace(addresses, wanted);
@@ -208,8 +193,6 @@ public final class HostTables {
     }
 
     private static MemorySegment copy(byte[] bytes, Arena arena) {
-        MemorySegment memory = arena.allocate(bytes.length, 8);
-        memory.copyFrom(MemorySegment.ofArray(bytes));
-        return memory;
+        return arena.allocate(bytes.length, 8).copyFrom(MemorySegment.ofArray(bytes));
     }
 }

@@ -6,7 +6,6 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import io.weir.dataplane.abi.PoolAbi;
 import io.weir.engine.image.ServiceOptions.ProxyOptions;
 import io.weir.linux.bpf.BpfMap;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.HashSet;
 import java.util.List;
@@ -25,16 +24,14 @@ final class ProxyTable {
     }
 
     void put(int proxy, ProxyOptions options) {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment key = arena.allocateFrom(JAVA_INT, proxy);
-            if (!options.equals(ProxyOptions.NONE)) {
-                MemorySegment value = PoolAbi.ProxyOptions.LAYOUT.allocate(arena);
-                write(value, options);
-                map.update(key, value);
-                written.add(proxy);
-            } else if (written.remove(proxy)) {
-                map.delete(key);
-            }
+
+        if (!options.equals(ProxyOptions.NONE)) {
+            MemorySegment value = PoolAbi.ProxyOptions.LAYOUT.allocate();
+            write(value, options);
+            map.put(proxy, value);
+            written.add(proxy);
+        } else if (written.remove(proxy)) {
+            map.remove(proxy);
         }
         settings.writeHasProxyOptions(hasAny());
     }

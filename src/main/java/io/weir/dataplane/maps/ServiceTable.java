@@ -2,6 +2,7 @@ package io.weir.dataplane.maps;
 
 import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.Addresses;
+import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ServiceAbi;
 import io.weir.engine.image.AccessList;
 import io.weir.engine.image.Image;
@@ -20,8 +21,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.IntFunction;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -40,20 +41,14 @@ final class ServiceTable {
     private final BpfMap ranges;
     private final BpfMap routes;
     private final SourceTable sources;
-    private final Supplier<IntFunction<IpAddress>> addresses;
+    private final Function<String, BpfMap> maps;
 
-    /** @param addresses supplies a lookup from source number to address */
-    ServiceTable(
-            BpfMap services,
-            BpfMap ranges,
-            BpfMap routes,
-            SourceTable sources,
-            Supplier<IntFunction<IpAddress>> addresses) {
+    ServiceTable(Function<String, BpfMap> maps, SourceTable sources) {
         this.sources = sources;
-        this.addresses = addresses;
-        this.services = services;
-        this.ranges = ranges;
-        this.routes = routes;
+        this.maps = maps;
+        this.services = maps.apply(MapShape.SERVICES);
+        this.ranges = maps.apply(MapShape.RANGES);
+        this.routes = maps.apply(MapShape.ROUTES);
     }
 
     void put(Image.ServiceKey key, Image.Service service) {
@@ -99,7 +94,7 @@ final class ServiceTable {
 
     Map<Image.ServiceKey, Image.Service> services() {
         Map<Image.ServiceKey, Image.Service> found = new HashMap<>();
-        IntFunction<IpAddress> named = addresses.get();
+        IntFunction<IpAddress> named = SourceTable.reader(maps);
         services.forEach((key, value) -> found.put(key(key, 0), service(value, named)));
         ranges.forEach((key, value) -> found.put(
                 key(

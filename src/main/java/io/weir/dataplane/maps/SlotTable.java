@@ -1,5 +1,6 @@
 package io.weir.dataplane.maps;
 
+import io.weir.dataplane.abi.MapShape;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.image.Image;
 import io.weir.linux.bpf.BpfMap;
@@ -7,6 +8,7 @@ import io.weir.linux.bpf.MappedArray;
 import io.weir.model.IpAddress;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Function;
 
 /** The memory-mapped maps {@code slots}, {@code members} and {@code groups}. */
 final class SlotTable implements AutoCloseable {
@@ -18,10 +20,10 @@ final class SlotTable implements AutoCloseable {
     private final MemberLists members;
     private final MappedArray groups;
 
-    SlotTable(BpfMap slots, BpfMap members, BpfMap groups) {
-        this.slots = slots.map();
-        this.members = new MemberLists(members.map());
-        this.groups = groups.map();
+    SlotTable(Function<String, BpfMap> maps) {
+        this.slots = maps.apply(MapShape.SLOTS).map();
+        this.members = new MemberLists(maps.apply(MapShape.MEMBERS).map());
+        this.groups = maps.apply(MapShape.GROUPS).map();
     }
 
     void put(Image.Slice slice, Image.Slots contents) {

@@ -69,11 +69,7 @@ final class SniTable {
         if (!orphans.isEmpty()) {
             orphans.removeAll(proxies.get());
         }
-        try (Arena arena = Arena.ofConfined()) {
-            for (int proxy : orphans) {
-                counts.delete(arena.allocateFrom(JAVA_INT, proxy));
-            }
-        }
+        orphans.forEach(counts::remove);
         mayHaveOrphans = false;
     }
 

@@ -60,13 +60,8 @@ public final class SourceTable {
     /** Returns a caching lookup from number to address. Use it on one thread and for one walk, because numbers are reused. */
     public static IntFunction<IpAddress> reader(Function<String, BpfMap> maps) {
         Map<Integer, IpAddress> known = new HashMap<>();
-        Function<Integer, IpAddress> read = number -> {
-            try (Arena arena = Arena.ofConfined()) {
-                MemorySegment value = NodeAbi.OwnAddress.LAYOUT.allocate(arena);
-                maps.apply(MapShape.SOURCES).lookup(arena.allocateFrom(JAVA_INT, number), value);
-                return address(value).orElse(new IpAddress(IpAddress.Family.V4, 0, 0));
-            }
-        };
+        Function<Integer, IpAddress> read = number ->
+                address(maps.apply(MapShape.SOURCES).get(number)).orElse(new IpAddress(IpAddress.Family.V4, 0, 0));
         return number -> known.computeIfAbsent(number, read);
     }
 
@@ -108,10 +103,7 @@ public final class SourceTable {
     private void write(int number, IpAddress address) {
         try (Arena arena = Arena.ofConfined();
                 SettingsTable table = new SettingsTable(settings)) {
-            MemorySegment value = NodeAbi.OwnAddress.LAYOUT.allocate(arena);
-            Addresses.write(value, NodeAbi.OwnAddress.ADDRESS, address);
-            NodeAbi.OwnAddress.FAMILY.set(value, Addresses.number(address.family()));
-            sources.update(arena.allocateFrom(JAVA_INT, number), value);
+            sources.put(number, NodeAbi.OwnAddress.encode(address, arena));
             table.addToVipFilter(Optional.of(address));
         }
     }

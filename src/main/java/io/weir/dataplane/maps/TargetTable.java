@@ -3,6 +3,7 @@ package io.weir.dataplane.maps;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
 import io.weir.dataplane.abi.Addresses;
+import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.TargetAbi;
 import io.weir.engine.DataplaneException;
 import io.weir.linux.bpf.BpfMap;
@@ -16,6 +17,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 
 /** The maps {@code targets} (endpoint by index) and {@code target_indices} (index by endpoint). */
 public final class TargetTable {
@@ -24,10 +26,10 @@ public final class TargetTable {
     private final BpfMap indices;
     private final BpfMap counters;
 
-    TargetTable(BpfMap targets, BpfMap indices, BpfMap counters) {
-        this.targets = targets;
-        this.indices = indices;
-        this.counters = counters;
+    TargetTable(Function<String, BpfMap> maps) {
+        this.targets = maps.apply(MapShape.TARGETS);
+        this.indices = maps.apply(MapShape.TARGET_INDICES);
+        this.counters = maps.apply(MapShape.TARGET_COUNTERS);
     }
 
     void put(int index, Endpoint endpoint) {
@@ -39,9 +41,8 @@ public final class TargetTable {
             TargetAbi.Target.FAMILY.set(
                     value, Addresses.number(endpoint.address().family()));
             TargetAbi.Target.INTERFACE.set(value, zone(endpoint));
-            MemorySegment before = TargetAbi.Target.LAYOUT.allocate(arena);
-            targets.lookup(number, before);
-            if (TargetAbi.Target.FAMILY.get(before) == 0) {
+
+            if (TargetAbi.Target.FAMILY.get(targets.get(index)) == 0) {
                 // A reused index has no flows, but still the counters of its former target.
                 counters.update(number, arena.allocate(counters.valueSize(), 8));
             }
@@ -68,16 +69,11 @@ public final class TargetTable {
      * @param networkBits the prefix length of the target's network, or 0 if this host is not in that network
      */
     public void putRoute(int index, int source, int networkBits) {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment number = arena.allocateFrom(JAVA_INT, index);
-            MemorySegment value = TargetAbi.Target.LAYOUT.allocate(arena);
-            targets.lookup(number, value);
-            if (TargetAbi.Target.SOURCE.get(value) != source
-                    || TargetAbi.Target.NETWORK_BITS.get(value) != networkBits) {
-                TargetAbi.Target.SOURCE.set(value, source);
-                TargetAbi.Target.NETWORK_BITS.set(value, networkBits);
-                targets.update(number, value);
-            }
+        MemorySegment value = targets.get(index);
+        if (TargetAbi.Target.SOURCE.get(value) != source || TargetAbi.Target.NETWORK_BITS.get(value) != networkBits) {
+            TargetAbi.Target.SOURCE.set(value, source);
+            TargetAbi.Target.NETWORK_BITS.set(value, networkBits);
+            targets.put(index, value);
         }
     }
 
@@ -89,11 +85,7 @@ public final class TargetTable {
 
     /** The endpoint with this index, if there is one. */
     public Optional<Endpoint> at(int index) {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment value = TargetAbi.Target.LAYOUT.allocate(arena);
-            targets.lookup(arena.allocateFrom(JAVA_INT, index), value);
-            return endpoint(value);
-        }
+        return endpoint(targets.get(index));
     }
 
     /** Returns all targets by index. */

@@ -1,8 +1,6 @@
 package io.weir.dataplane.upgrade;
 
-import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG_UNALIGNED;
 
 import io.weir.dataplane.abi.Layout;
 import io.weir.linux.Errno;
@@ -26,12 +24,14 @@ final class MapCopy {
     private final BpfMap to;
     private final StructCopy keys;
     private final StructCopy values;
+    private final MemorySegment zeros;
 
     private MapCopy(BpfMap from, BpfMap to, StructCopy keys, StructCopy values) {
         this.from = from;
         this.to = to;
         this.keys = keys;
         this.values = values;
+        this.zeros = MemorySegment.ofArray(new byte[from.valueSize()]);
     }
 
     /**
@@ -141,7 +141,8 @@ final class MapCopy {
 
     private boolean isCopied(MemorySegment oldKey, MemorySegment oldValue) {
         // The elements of an array that were never written need not be copied.
-        return !to.info().array() || (oldKey.get(JAVA_INT, 0) < to.info().maxEntries() && !isZero(oldValue));
+        return !to.info().array()
+                || (oldKey.get(JAVA_INT, 0) < to.info().maxEntries() && oldValue.mismatch(zeros) >= 0);
     }
 
     private void convert(MemorySegment oldKey, MemorySegment oldValue, MemorySegment key, MemorySegment value) {
@@ -175,17 +176,5 @@ final class MapCopy {
 
     private static boolean isFull(KernelException refused) {
         return refused.category() == Errno.Category.FULL || refused.category() == Errno.Category.NO_MEMORY;
-    }
-
-    private static boolean isZero(MemorySegment value) {
-        long word = 0;
-        long at = 0;
-        for (; at + Long.BYTES <= value.byteSize(); at += Long.BYTES) {
-            word |= value.get(JAVA_LONG_UNALIGNED, at);
-        }
-        for (; at < value.byteSize(); at++) {
-            word |= value.get(JAVA_BYTE, at);
-        }
-        return word == 0;
     }
 }

@@ -13,7 +13,6 @@ import io.weir.dataplane.maps.BpfObjects;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.Btf;
 import io.weir.model.Plural;
-import java.lang.foreign.Arena;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -129,12 +128,10 @@ final class Migration {
     /** Returns the number of flows in a set of maps, or 0 if that version does not count them in its expiry map. */
     static long flows(MapSets.Opened source) {
         Optional<BpfMap> state = Optional.ofNullable(source.maps().get(MapShape.EXPIRY));
-        try (Arena arena = Arena.ofConfined()) {
-            return state.flatMap(map -> (source.isOwnAbi() ? NodeAbi.Expiry.LAYOUT : EarlierTypes.value(map))
-                            .find(NodeAbi.Expiry.FLOWS.name())
-                            .map(flows -> flows.get(map.element(arena))))
-                    .orElse(0L);
-        }
+        return state.flatMap(map -> (source.isOwnAbi() ? NodeAbi.Expiry.LAYOUT : EarlierTypes.value(map))
+                        .find(NodeAbi.Expiry.FLOWS.name())
+                        .map(flows -> flows.get(map.get(0))))
+                .orElse(0L);
     }
 
     /** Copies everything but flows and counters, to maps that no program uses yet. */

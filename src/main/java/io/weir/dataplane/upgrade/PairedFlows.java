@@ -181,9 +181,7 @@ final class PairedFlows implements EarlierFlows {
     }
 
     private static long clock(BpfMap expiry) {
-        try (Arena arena = Arena.ofConfined()) {
-            return EarlierTypes.value(expiry).field("jiffies").get(expiry.element(arena));
-        }
+        return EarlierTypes.value(expiry).field("jiffies").get(expiry.get(0));
     }
 
     private static void eachHalfOpen(BpfMap table, Consumer<EarlierFlow> consumer) {

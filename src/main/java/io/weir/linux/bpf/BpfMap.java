@@ -141,6 +141,31 @@ public final class BpfMap implements AutoCloseable {
         update(key, value, ANY);
     }
 
+    /** Returns a heap copy of the value for a 32-bit key, or zeros if the key does not exist. */
+    public MemorySegment get(int key) {
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment value = arena.allocate(roundUp(valueSize), 8);
+            lookup(arena.allocateFrom(JAVA_INT, key), value);
+            return MemorySegment.ofArray(value.toArray(JAVA_LONG)).asSlice(0, valueSize);
+        }
+    }
+
+    /** Writes the value for a 32-bit key. The value may be on the heap. */
+    public void put(int key, MemorySegment value) {
+        try (Arena arena = Arena.ofConfined()) {
+            update(
+                    arena.allocateFrom(JAVA_INT, key),
+                    arena.allocate(value.byteSize(), 8).copyFrom(value));
+        }
+    }
+
+    /** Deletes a 32-bit key, if it exists. */
+    public void remove(int key) {
+        try (Arena arena = Arena.ofConfined()) {
+            delete(arena.allocateFrom(JAVA_INT, key));
+        }
+    }
+
     /** @return whether the key existed */
     public boolean delete(MemorySegment key) {
         try {

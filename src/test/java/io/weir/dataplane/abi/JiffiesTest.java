@@ -40,6 +40,6 @@ class JiffiesTest {
         assertThat(new Jiffies(250).of(Duration.ofSeconds(300))).isEqualTo(75_000);
         assertThat(new Jiffies(250).duration(75_000)).isEqualTo(Duration.ofSeconds(300));
         assertThat(new Jiffies(100).of(Duration.ofMillis(1))).isEqualTo(1);
-        assertThat(new Jiffies(100).between(0xffffffffL, 99)).isEqualTo(Duration.ofSeconds(1));
+        assertThat(new Jiffies(100).since(0xffffffffL, 99)).isEqualTo(Duration.ofSeconds(1));
     }
 }

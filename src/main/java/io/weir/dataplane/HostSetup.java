@@ -1,0 +1,150 @@
+package io.weir.dataplane;
+
+import io.weir.dataplane.attach.Attachments;
+import io.weir.dataplane.host.HostRecord;
+import io.weir.dataplane.host.StackedDevices;
+import io.weir.dataplane.host.Sysctls;
+import io.weir.dataplane.maps.HostTables;
+import io.weir.dataplane.maps.SettingsTable;
+import io.weir.dataplane.upgrade.LoadedPrograms;
+import io.weir.engine.image.Image;
+import io.weir.engine.image.ServiceOptions;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import io.weir.model.Settings;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Attaches the data path to interfaces, and keeps the host's kernel settings and the maps that describe the host in
+ * step with the attachments, listeners and targets. For the engine's thread.
+ */
+final class HostSetup {
+
+    private static final Logger LOG = LoggerFactory.getLogger(HostSetup.class);
+
+    private final Settings settings;
+    private final Attachments attachments;
+    private final SettingsTable settingsTable;
+    private final HostTables tables;
+    private final Sysctls sysctls;
+    private final StackedDevices stacked;
+    private final List<String> changes = new ArrayList<>();
+    private boolean hasIpv6Target;
+    private boolean hasLoopbackTarget;
+    private boolean hasNatListener;
+    private boolean hasOtherListener;
+
+    HostSetup(Settings settings, LoadedPrograms loaded, SettingsTable settingsTable, HostRecord record) {
+        this.settings = settings;
+        this.attachments = loaded.attachments();
+        this.settingsTable = settingsTable;
+        this.tables = new HostTables(loaded.objects()::map);
+        this.sysctls = new Sysctls(record);
+        this.stacked = new StackedDevices(sysctls);
+    }
+
+    void attach(String name, Image.Hook hook) {
+        Attachments.requirePossible(name, hook);
+        enableForwarding(name);
+        attachments.attach(name, hook);
+        openLocalnet(name);
+        refresh();
+    }
+
+    /** Stops redirects first, because many drivers accept redirected frames only while they run a program. */
+    void detach(String name) {
+        stopRedirects(name);
+        log(sysctls.closeLocalnet(Optional.of(name)));
+        log(stacked.closeLocalnet(name));
+        attachments.detach(name);
+        refresh();
+    }
+
+    void stopRedirects(String name) {
+        tables.stopRedirects(name);
+        settingsTable.raiseGeneration();
+    }
+
+    /** Rereads the interfaces, whose capabilities depend on the attached programs, and invalidates cached next hops. */
+    void refresh() {
+        tables.refresh(attachments.names(), attachments.withXdp());
+        settingsTable.raiseGeneration();
+        prepareStacked();
+    }
+
+    /** Notes a listener's mode, and returns whether {@link #prepareAll} is needed to enable forwarding. */
+    boolean note(Image.Service service) {
+        boolean forwarded = forwards();
+        boolean isNat = !service.options().has(ServiceOptions.Flag.FULL_NAT)
+                && !service.options().has(ServiceOptions.Flag.DSR);
+        hasOtherListener |= !isNat;
+        hasNatListener |= isNat;
+        return !forwarded && forwards();
+    }
+
+    /** Notes a target, and returns whether {@link #prepareAll} is needed: it is the first IPv6 or loopback target. */
+    boolean note(Endpoint target) {
+        boolean ipv6 = target.address().family() == IpAddress.Family.V6;
+        boolean loopback = !ipv6 && target.address().isLoopback();
+        boolean isNewKind = (ipv6 && !hasIpv6Target) || (loopback && !hasLoopbackTarget);
+        hasIpv6Target |= ipv6;
+        hasLoopbackTarget |= loopback;
+        return isNewKind;
+    }
+
+    /** Applies the kernel settings to all attached interfaces. */
+    void prepareAll() {
+        attachments.read().keySet().forEach(name -> {
+            enableForwarding(name);
+            openLocalnet(name);
+        });
+        prepareStacked();
+    }
+
+    /** The kernel settings that were changed, one line each. */
+    List<String> changes() {
+        return List.copyOf(changes);
+    }
+
+    /** Forwarding is needed unless all listeners so far use full NAT or direct server return. */
+    private boolean forwards() {
+        return hasNatListener || !hasOtherListener;
+    }
+
+    private boolean needsLocalnet() {
+        return settings.routeLocalnet().orElse(hasLoopbackTarget);
+    }
+
+    private void prepareStacked() {
+        log(stacked.prepare(attachments.names(), forwards(), hasIpv6Target, needsLocalnet()));
+    }
+
+    /** Called before attaching, so that the first packet can be forwarded. */
+    private void enableForwarding(String name) {
+        if (forwards()) {
+            log(sysctls.forwardIpv4(name));
+        }
+        if (forwards() && hasIpv6Target) {
+            log(sysctls.forwardIpv6(name));
+        }
+        if (name.equals(Sysctls.LOOPBACK)) {
+            log(sysctls.acceptLocal());
+        }
+    }
+
+    /** Called after attaching, because the data path is what blocks outside packets to loopback addresses. */
+    private void openLocalnet(String name) {
+        if (needsLocalnet()) {
+            log(sysctls.routeLocalnet(name));
+        }
+    }
+
+    private void log(List<String> lines) {
+        lines.forEach(line -> LOG.info("{}", line));
+        changes.addAll(lines);
+    }
+}

@@ -1,0 +1,101 @@
+package io.weir.dataplane.attach;
+
+import io.weir.dataplane.host.HostLinks;
+import io.weir.dataplane.host.LinkName;
+import io.weir.dataplane.host.PinDirectory;
+import io.weir.dataplane.maps.BpfObjects;
+import io.weir.engine.DataplaneException;
+import io.weir.linux.Errno;
+import io.weir.linux.bpf.BpfLink;
+import io.weir.linux.bpf.BpfProgram;
+import io.weir.linux.bpf.Xdp;
+import io.weir.linux.net.NetworkLink;
+import io.weir.model.Settings.XdpMode;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Attaches programs to XDP, with pinned links. */
+record XdpHook(PinDirectory pins, BpfObjects objects) {
+
+    /** The mode of Weir's XDP program on an interface, if it has one. */
+    static Optional<XdpMode> mode(PinDirectory pins, String name, int index) {
+        Path pin = pins.link(new LinkName(LinkName.Hook.XDP, name));
+        if (!Files.exists(pin)) {
+            return Optional.empty();
+        }
+        try (BpfLink link = BpfLink.open(pin)) {
+            return link.info().interfaceIndex() != index
+                    ? Optional.empty()
+                    : Xdp.query(index)
+                            .map(attached -> attached.mode() == Xdp.Mode.NATIVE ? XdpMode.NATIVE : XdpMode.GENERIC);
+        }
+    }
+
+    /** The error to report if the interface already has an XDP program. */
+    static Optional<DataplaneException> foreign(NetworkLink link) {
+        return Xdp.query(link.index())
+                .map(foreign -> new DataplaneException(
+                        "interface " + link.name() + " already has an XDP program, number " + foreign.programId()
+                                + ", which is not ours: detach it (bpftool prog show id " + foreign.programId()
+                                + ", ip link set dev " + link.name()
+                                + (foreign.mode() == Xdp.Mode.GENERIC ? " xdpgeneric" : " xdp")
+                                + " off), or set :xdp-mode :tc",
+                        Errno.EBUSY));
+    }
+
+    Set<String> interfaces() {
+        return pins.links().keySet().stream()
+                .filter(link -> link.hook() == LinkName.Hook.XDP)
+                .map(LinkName::interfaceName)
+                .collect(Collectors.toSet());
+    }
+
+    /**
+     * The kernel refuses XDP on an interface while an interface on top of it has XDP. So those are detached first and attached
+     * again; TC works meanwhile.
+     */
+    void attach(HostLinks host, NetworkLink link, XdpMode mode) {
+        Set<String> ours = interfaces();
+        Map<NetworkLink, XdpMode> above = new LinkedHashMap<>();
+        host.above(link).stream()
+                .filter(upper -> ours.contains(upper.name()))
+                .forEach(upper -> mode(pins, upper.name(), upper.index()).ifPresent(its -> above.put(upper, its)));
+        above.keySet().forEach(upper -> detach(upper.name()));
+        try {
+            link(link, mode);
+        } finally {
+            above.forEach(this::link);
+        }
+    }
+
+    private void link(NetworkLink link, XdpMode mode) {
+        Xdp.Mode kernel = mode == XdpMode.NATIVE ? Xdp.Mode.NATIVE : Xdp.Mode.GENERIC;
+        try (BpfLink attached = BpfLink.xdp(program(link, mode), link.index(), kernel)) {
+            attached.pin(pin(link.name()));
+        }
+    }
+
+    /** Atomically replaces the attached program. */
+    void replace(NetworkLink link, XdpMode mode) {
+        try (BpfLink attached = BpfLink.open(pin(link.name()))) {
+            attached.update(program(link, mode));
+        }
+    }
+
+    void detach(String name) {
+        PinDirectory.detachLink(pin(name));
+    }
+
+    BpfProgram program(NetworkLink link, XdpMode mode) {
+        return objects.program(ModeChoice.program(link, mode));
+    }
+
+    private Path pin(String name) {
+        return pins.link(new LinkName(LinkName.Hook.XDP, name));
+    }
+}
