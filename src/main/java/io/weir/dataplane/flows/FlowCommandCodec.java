@@ -3,7 +3,7 @@ package io.weir.dataplane.flows;
 import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.FlowAbi;
-import io.weir.dataplane.abi.FlowCommandAbi;
+import io.weir.dataplane.abi.FlowCommandAbi.FlowOrder;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.StoredFlow;
 import io.weir.dataplane.abi.Tunnel;
@@ -36,15 +36,14 @@ public final class FlowCommandCodec {
 
     /** Writes the endpoints and the protocol, which identify the flow. */
     public static void writeEnds(byte[] command, Flow.Peer client, Flow.Peer vip, Flow.Peer target, int protocol) {
-        writeAddress(command, FlowCommandAbi.FlowOrder.CLIENT, client.address());
-        writeAddress(command, FlowCommandAbi.FlowOrder.VIP, vip.address());
-        writeAddress(command, FlowCommandAbi.FlowOrder.TARGET, target.address());
-        FlowCommandAbi.FlowOrder.CLIENT_PORT.set(command, client.port());
-        FlowCommandAbi.FlowOrder.VIP_PORT.set(command, vip.port());
-        FlowCommandAbi.FlowOrder.TARGET_PORT.set(command, target.port());
-        FlowCommandAbi.FlowOrder.PROTOCOL.set(command, protocol);
-        FlowCommandAbi.FlowOrder.FAMILY.set(
-                command, Addresses.number(client.address().family()));
+        writeAddress(command, FlowOrder.CLIENT, client.address());
+        writeAddress(command, FlowOrder.VIP, vip.address());
+        writeAddress(command, FlowOrder.TARGET, target.address());
+        FlowOrder.CLIENT_PORT.set(command, client.port());
+        FlowOrder.VIP_PORT.set(command, vip.port());
+        FlowOrder.TARGET_PORT.set(command, target.port());
+        FlowOrder.PROTOCOL.set(command, protocol);
+        FlowOrder.FAMILY.set(command, Addresses.number(client.address().family()));
     }
 
     /** A new command is zeroed, so an IPv4 address needs only the first of the four words. */
@@ -59,29 +58,28 @@ public final class FlowCommandCodec {
     void write(byte[] command, int work, int owner, FlowRecord flow, SourceTable sources) {
         Flow.Peer target = new Flow.Peer(flow.target().address(), flow.target().port());
         writeEnds(command, flow.client(), flow.vip(), target, flow.protocol().number());
-        FlowCommandAbi.FlowOrder.AGE.set(command, ticks(flow.age()));
-        FlowCommandAbi.FlowOrder.IDLE.set(command, ticks(flow.idle()));
-        FlowCommandAbi.FlowOrder.OWNER.set(command, owner);
-        FlowCommandAbi.FlowOrder.proxy(command, proxies.number(flow.proxy()));
-        FlowCommandAbi.FlowOrder.WORK.set(command, work);
-        FlowCommandAbi.FlowOrder.FLAGS.set(command, flow.closeFlags().bits());
+        FlowOrder.AGE.set(command, ticks(flow.age()));
+        FlowOrder.IDLE.set(command, ticks(flow.idle()));
+        FlowOrder.OWNER.set(command, owner);
+        FlowOrder.proxy(command, proxies.number(flow.proxy()));
+        FlowOrder.WORK.set(command, work);
+        FlowOrder.FLAGS.set(command, flow.closeFlags().bits());
         if (flow.splice().isPresent()) {
             Flow.Splice splice = flow.splice().get();
-            FlowCommandAbi.FlowOrder.ACKNOWLEDGMENT.set(command, Integer.toUnsignedLong(splice.offset()));
-            FlowCommandAbi.FlowOrder.SCALES.set(command, splice.scales());
+            FlowOrder.ACKNOWLEDGMENT.set(command, Integer.toUnsignedLong(splice.offset()));
+            FlowOrder.SCALES.set(command, splice.scales());
         }
         if (flow.directReturn().isPresent()) {
-            FlowCommandAbi.FlowOrder.MODE.set(command, FlowAbi.MODE_DSR);
-            FlowCommandAbi.FlowOrder.TUNNEL.set(
-                    command, Tunnel.of(flow.directReturn().get(), target.address()));
-            FlowCommandAbi.FlowOrder.SOURCE.set(command, FlowAbi.SOURCE_VIP); // see dsr_begin()
+            FlowOrder.MODE.set(command, FlowAbi.MODE_DSR);
+            FlowOrder.TUNNEL.set(command, Tunnel.of(flow.directReturn().get(), target.address()));
+            FlowOrder.SOURCE.set(command, FlowAbi.SOURCE_VIP); // see dsr_begin()
         }
         if (flow.source().isPresent()) {
             Flow.Peer source = flow.source().get().peer();
             boolean isVip = source.address().equals(flow.vip().address());
-            FlowCommandAbi.FlowOrder.MODE.set(command, FlowAbi.MODE_FULL_NAT);
-            FlowCommandAbi.FlowOrder.SOURCE.set(command, isVip ? FlowAbi.SOURCE_VIP : sources.number(source.address()));
-            FlowCommandAbi.FlowOrder.SOURCE_PORT.set(command, source.port());
+            FlowOrder.MODE.set(command, FlowAbi.MODE_FULL_NAT);
+            FlowOrder.SOURCE.set(command, isVip ? FlowAbi.SOURCE_VIP : sources.number(source.address()));
+            FlowOrder.SOURCE_PORT.set(command, source.port());
         }
     }
 

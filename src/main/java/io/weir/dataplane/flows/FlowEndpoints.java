@@ -3,6 +3,7 @@ package io.weir.dataplane.flows;
 
 import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.DiagnosisAbi;
+import io.weir.dataplane.abi.DiagnosisAbi.FlowEnds;
 import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.Reason;
 import io.weir.model.Flow;
@@ -16,33 +17,32 @@ import java.util.Optional;
 record FlowEndpoints(MemorySegment struct) {
 
     IpAddress.Family family() {
-        return Addresses.family(DiagnosisAbi.FlowEnds.FAMILY.getInt(struct));
+        return Addresses.family(FlowEnds.FAMILY.getInt(struct));
     }
 
     Protocol protocol() {
-        return Protocol.ofNumber(DiagnosisAbi.FlowEnds.PROTOCOL.getInt(struct));
+        return Protocol.ofNumber(FlowEnds.PROTOCOL.getInt(struct));
     }
 
     Flow.Peer client() {
-        return peer(DiagnosisAbi.FlowEnds.CLIENT, DiagnosisAbi.FlowEnds.CLIENT_PORT, family());
+        return peer(FlowEnds.CLIENT, FlowEnds.CLIENT_PORT, family());
     }
 
     Flow.Peer vip() {
-        return peer(DiagnosisAbi.FlowEnds.VIP, DiagnosisAbi.FlowEnds.VIP_PORT, family());
+        return peer(FlowEnds.VIP, FlowEnds.VIP_PORT, family());
     }
 
     Optional<Flow.Peer> target() {
-        return DiagnosisAbi.FlowEnds.TARGET_PORT.getInt(struct) == 0
+        return FlowEnds.TARGET_PORT.getInt(struct) == 0
                 ? Optional.empty()
                 : Optional.of(peer(
-                        DiagnosisAbi.FlowEnds.TARGET,
-                        DiagnosisAbi.FlowEnds.TARGET_PORT,
-                        Addresses.family(DiagnosisAbi.FlowEnds.TARGET_FAMILY.getInt(struct))));
+                        FlowEnds.TARGET,
+                        FlowEnds.TARGET_PORT,
+                        Addresses.family(FlowEnds.TARGET_FAMILY.getInt(struct))));
     }
 
     Optional<Integer> proxy() {
-        return Optional.of(DiagnosisAbi.FlowEnds.PROXY.getInt(struct))
-                .filter(number -> number != DiagnosisAbi.NO_PROXY);
+        return Optional.of(FlowEnds.PROXY.getInt(struct)).filter(number -> number != DiagnosisAbi.NO_PROXY);
     }
 
     Flow.Peer peer(Field address, Field port, IpAddress.Family family) {

@@ -4,6 +4,7 @@ import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.abi.NodeAbi.Event;
 import io.weir.dataplane.abi.StoredFlow;
 import io.weir.dataplane.abi.Tunnel;
 import io.weir.dataplane.host.KernelErrors;
@@ -49,37 +50,36 @@ public final class FlowEvents implements EventSource {
     }
 
     private RawEvent event(MemorySegment record) {
-        IpAddress.Family family = Addresses.family(NodeAbi.Event.FAMILY.getInt(record));
+        IpAddress.Family family = Addresses.family(Event.FAMILY.getInt(record));
         return new RawEvent(
-                NodeAbi.Event.TIME.get(record),
-                Protocol.ofNumber(NodeAbi.Event.PROTOCOL.getInt(record)),
-                new Flow.Peer(
-                        Addresses.read(record, NodeAbi.Event.CLIENT, family), NodeAbi.Event.CLIENT_PORT.getInt(record)),
-                new Flow.Peer(Addresses.read(record, NodeAbi.Event.VIP, family), NodeAbi.Event.VIP_PORT.getInt(record)),
-                NodeAbi.Event.PROXY.getInt(record),
-                NodeAbi.Event.TARGET.getInt(record),
-                StoredFlow.splice(NodeAbi.Event.OFFSET.getInt(record), NodeAbi.Event.SCALES.getInt(record)),
+                Event.TIME.get(record),
+                Protocol.ofNumber(Event.PROTOCOL.getInt(record)),
+                new Flow.Peer(Addresses.read(record, Event.CLIENT, family), Event.CLIENT_PORT.getInt(record)),
+                new Flow.Peer(Addresses.read(record, Event.VIP, family), Event.VIP_PORT.getInt(record)),
+                Event.PROXY.getInt(record),
+                Event.TARGET.getInt(record),
+                StoredFlow.splice(Event.OFFSET.getInt(record), Event.SCALES.getInt(record)),
                 change(record),
                 source(record, family),
-                Tunnel.directReturn(NodeAbi.Event.MODE.getInt(record), NodeAbi.Event.TUNNEL.getInt(record)));
+                Tunnel.directReturn(Event.MODE.getInt(record), Event.TUNNEL.getInt(record)));
     }
 
     private static Optional<TranslatedSource> source(MemorySegment record, IpAddress.Family family) {
-        int port = NodeAbi.Event.SOURCE_PORT.getInt(record);
+        int port = Event.SOURCE_PORT.getInt(record);
         return port == 0
                 ? Optional.empty()
                 : Optional.of(StoredFlow.source(
-                        Addresses.read(record, NodeAbi.Event.SOURCE, family), port, NodeAbi.Event.MODE.getInt(record)));
+                        Addresses.read(record, Event.SOURCE, family), port, Event.MODE.getInt(record)));
     }
 
     private RawEvent.Change change(MemorySegment record) {
-        int flags = NodeAbi.Event.FLAGS.getInt(record);
-        return switch (NodeAbi.Event.TYPE.getInt(record)) {
+        int flags = Event.FLAGS.getInt(record);
+        return switch (Event.TYPE.getInt(record)) {
             case NodeAbi.EVENT_OPENED -> opening(record);
             case NodeAbi.EVENT_CLOSE_FLAGS ->
                 new RawEvent.FlagsChanged(
-                        jiffies.duration(NodeAbi.Event.DURATION.get(record) + NodeAbi.Event.IDLE.get(record)),
-                        jiffies.duration(NodeAbi.Event.IDLE.get(record)),
+                        jiffies.duration(Event.DURATION.get(record) + Event.IDLE.get(record)),
+                        jiffies.duration(Event.IDLE.get(record)),
                         flags);
             case NodeAbi.EVENT_PROBE_DUE -> new RawEvent.ProbeDue((flags & FlowAbi.FLOW_DELETED) != 0);
             default -> end(record);
@@ -87,23 +87,23 @@ public final class FlowEvents implements EventSource {
     }
 
     private RawEvent.Opening opening(MemorySegment record) {
-        long micros = NodeAbi.Event.HANDSHAKE.get(record);
+        long micros = Event.HANDSHAKE.get(record);
         return new RawEvent.Opening(
                 micros == 0 ? Optional.empty() : Optional.of(Duration.of(micros, ChronoUnit.MICROS)),
-                (NodeAbi.Event.FLAGS.getInt(record) & FlowAbi.FLOW_PROMOTED) != 0,
-                jiffies.duration(NodeAbi.Event.DURATION.get(record)));
+                (Event.FLAGS.getInt(record) & FlowAbi.FLOW_PROMOTED) != 0,
+                jiffies.duration(Event.DURATION.get(record)));
     }
 
     private RawEvent.End end(MemorySegment record) {
         return new RawEvent.End(
-                jiffies.duration(NodeAbi.Event.DURATION.get(record)),
-                idle(NodeAbi.Event.IDLE.get(record)),
+                jiffies.duration(Event.DURATION.get(record)),
+                idle(Event.IDLE.get(record)),
                 new Flow.Totals(
-                        NodeAbi.Event.PACKETS.get(record, FlowAbi.DIRECTION_FORWARD),
-                        NodeAbi.Event.BYTES.get(record, FlowAbi.DIRECTION_FORWARD),
-                        NodeAbi.Event.PACKETS.get(record, FlowAbi.DIRECTION_REPLY),
-                        NodeAbi.Event.BYTES.get(record, FlowAbi.DIRECTION_REPLY)),
-                ending(NodeAbi.Event.FLAGS.getInt(record)));
+                        Event.PACKETS.get(record, FlowAbi.DIRECTION_FORWARD),
+                        Event.BYTES.get(record, FlowAbi.DIRECTION_FORWARD),
+                        Event.PACKETS.get(record, FlowAbi.DIRECTION_REPLY),
+                        Event.BYTES.get(record, FlowAbi.DIRECTION_REPLY)),
+                ending(Event.FLAGS.getInt(record)));
     }
 
     /**

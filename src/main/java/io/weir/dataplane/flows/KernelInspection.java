@@ -5,6 +5,7 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 
 import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.DiagnosisAbi;
+import io.weir.dataplane.abi.DiagnosisAbi.FlowEnds;
 import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
@@ -65,14 +66,13 @@ public final class KernelInspection implements Inspection, AutoCloseable {
     /** A missing client port is encoded as 0, which matches no connection. */
     private static MemorySegment encode(Question question, int interfaceIndex, Arena arena) {
         MemorySegment struct = DiagnosisAbi.Question.LAYOUT.allocate(arena);
-        Addresses.write(struct, DiagnosisAbi.FlowEnds.CLIENT, question.client());
-        Addresses.write(struct, DiagnosisAbi.FlowEnds.VIP, question.vip().address());
-        DiagnosisAbi.FlowEnds.CLIENT_PORT.set(struct, question.clientPort().orElse(0));
-        DiagnosisAbi.FlowEnds.VIP_PORT.set(struct, question.vip().port());
-        DiagnosisAbi.FlowEnds.PROTOCOL.set(struct, question.protocol().number());
-        DiagnosisAbi.FlowEnds.FAMILY.set(
-                struct, Addresses.number(question.client().family()));
-        DiagnosisAbi.FlowEnds.PROXY.set(struct, DiagnosisAbi.NO_PROXY);
+        Addresses.write(struct, FlowEnds.CLIENT, question.client());
+        Addresses.write(struct, FlowEnds.VIP, question.vip().address());
+        FlowEnds.CLIENT_PORT.set(struct, question.clientPort().orElse(0));
+        FlowEnds.VIP_PORT.set(struct, question.vip().port());
+        FlowEnds.PROTOCOL.set(struct, question.protocol().number());
+        FlowEnds.FAMILY.set(struct, Addresses.number(question.client().family()));
+        FlowEnds.PROXY.set(struct, DiagnosisAbi.NO_PROXY);
         DiagnosisAbi.Question.INTERFACE.set(struct, interfaceIndex);
         int text = ServiceAbi.SniKey.NAME.offset();
         question.serverName().ifPresent(name -> struct.setString(DiagnosisAbi.Question.NAME.offset() + text, name));

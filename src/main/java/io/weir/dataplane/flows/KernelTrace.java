@@ -3,6 +3,8 @@ package io.weir.dataplane.flows;
 
 import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.DiagnosisAbi;
+import io.weir.dataplane.abi.DiagnosisAbi.Trace;
+import io.weir.dataplane.abi.DiagnosisAbi.TraceFilter;
 import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.Reason;
@@ -63,25 +65,22 @@ final class KernelTrace implements Inspection.Trace {
     }
 
     private static void write(Inspection.Filter filter, BpfMap filters) {
-        MemorySegment struct = DiagnosisAbi.TraceFilter.LAYOUT.allocate();
+        MemorySegment struct = TraceFilter.LAYOUT.allocate();
         filter.client().ifPresent(prefix -> {
             byte[] ones = prefix.address().bytes();
             Arrays.fill(ones, (byte) -1);
-            Addresses.write(struct, DiagnosisAbi.TraceFilter.CLIENT, prefix.address());
+            Addresses.write(struct, TraceFilter.CLIENT, prefix.address());
             Addresses.write(
-                    struct,
-                    DiagnosisAbi.TraceFilter.MASK,
-                    new Cidr(IpAddress.ofBytes(ones), prefix.prefixLength()).address());
-            DiagnosisAbi.TraceFilter.FAMILY.set(
-                    struct, Addresses.number(prefix.address().family()));
+                    struct, TraceFilter.MASK, new Cidr(IpAddress.ofBytes(ones), prefix.prefixLength()).address());
+            TraceFilter.FAMILY.set(struct, Addresses.number(prefix.address().family()));
         });
         filter.target().ifPresent(target -> {
-            Addresses.write(struct, DiagnosisAbi.TraceFilter.TARGET, target.address());
-            DiagnosisAbi.TraceFilter.TARGET_PORT.set(struct, target.port());
-            DiagnosisAbi.TraceFilter.TARGET_FAMILY.set(
+            Addresses.write(struct, TraceFilter.TARGET, target.address());
+            TraceFilter.TARGET_PORT.set(struct, target.port());
+            TraceFilter.TARGET_FAMILY.set(
                     struct, Addresses.number(target.address().family()));
         });
-        DiagnosisAbi.TraceFilter.PROXY.set(struct, filter.proxy().orElse(DiagnosisAbi.NO_PROXY));
+        TraceFilter.PROXY.set(struct, filter.proxy().orElse(DiagnosisAbi.NO_PROXY));
         filters.put(0, struct);
     }
 
@@ -110,9 +109,9 @@ final class KernelTrace implements Inspection.Trace {
 
     private TracedPacket packet(MemorySegment record) {
         FlowEndpoints ends = new FlowEndpoints(record);
-        int verdict = DiagnosisAbi.Trace.VERDICT.getInt(record);
-        Optional<Reason> reason = ends.reason(DiagnosisAbi.Trace.REASON);
-        int hook = DiagnosisAbi.Trace.HOOK.getInt(record);
+        int verdict = Trace.VERDICT.getInt(record);
+        Optional<Reason> reason = ends.reason(Trace.REASON);
+        int hook = Trace.HOOK.getInt(record);
         // A response that replaces the packet counts as forwarded. So does a packet passed at egress, which the kernel
         // then sends.
         Reason.Verdict plain = verdict == DiagnosisAbi.TRACE_DROPPED
@@ -121,10 +120,10 @@ final class KernelTrace implements Inspection.Trace {
                         ? Reason.Verdict.FORWARDED
                         : Reason.Verdict.PASSED;
         return new TracedPacket(
-                ends.time(DiagnosisAbi.Trace.TIME),
+                ends.time(Trace.TIME),
                 HOOKS.getOrDefault(hook, ""),
                 interfaces.computeIfAbsent(
-                        DiagnosisAbi.Trace.INTERFACE.getInt(record),
+                        Trace.INTERFACE.getInt(record),
                         index -> NetworkInterfaces.name(index).orElse("interface " + index)),
                 ends.proxy().flatMap(names::proxy),
                 ends.client(),
@@ -135,10 +134,10 @@ final class KernelTrace implements Inspection.Trace {
                         .orElse(plain)
                         .text(),
                 reason.map(Reason::text),
-                frame(record, DiagnosisAbi.Trace.IN, DiagnosisAbi.Trace.LENGTH_IN),
+                frame(record, Trace.IN, Trace.LENGTH_IN),
                 verdict == DiagnosisAbi.TRACE_DROPPED
                         ? Optional.empty()
-                        : Optional.of(frame(record, DiagnosisAbi.Trace.OUT, DiagnosisAbi.Trace.LENGTH_OUT)));
+                        : Optional.of(frame(record, Trace.OUT, Trace.LENGTH_OUT)));
     }
 
     private static Frame frame(MemorySegment record, Field bytes, Field length) {

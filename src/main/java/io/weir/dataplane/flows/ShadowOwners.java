@@ -2,6 +2,7 @@ package io.weir.dataplane.flows;
 
 import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.FlowCommandAbi;
+import io.weir.dataplane.abi.FlowCommandAbi.ShadowOwner;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.model.NodeId;
 import java.lang.foreign.MemorySegment;
@@ -94,7 +95,7 @@ final class ShadowOwners {
         if (number.isEmpty()) {
             return OptionalLong.empty();
         }
-        long table = FlowCommandAbi.ShadowOwner.TABLE.get(map.get(number.getAsInt()));
+        long table = ShadowOwner.TABLE.get(map.get(number.getAsInt()));
         return table == 0 ? OptionalLong.empty() : OptionalLong.of(table);
     }
 
@@ -106,7 +107,7 @@ final class ShadowOwners {
     }
 
     static Optional<NodeId> name(BpfMap map, int number) {
-        Field field = FlowCommandAbi.ShadowOwner.NAME;
+        Field field = ShadowOwner.NAME;
         byte[] name = map.get(number).asSlice(field.offset(), field.size()).toArray(ValueLayout.JAVA_BYTE);
         try {
             String text = new String(name, StandardCharsets.US_ASCII).replace("\0", "");
@@ -117,10 +118,10 @@ final class ShadowOwners {
     }
 
     private void write(int number, NodeId owner, long table) {
-        MemorySegment entry = FlowCommandAbi.ShadowOwner.LAYOUT.allocate();
-        FlowCommandAbi.ShadowOwner.TABLE.set(entry, table);
+        MemorySegment entry = ShadowOwner.LAYOUT.allocate();
+        ShadowOwner.TABLE.set(entry, table);
         byte[] name = owner.name().getBytes(StandardCharsets.US_ASCII);
-        entry.asSlice(FlowCommandAbi.ShadowOwner.NAME.offset()).copyFrom(MemorySegment.ofArray(name));
+        entry.asSlice(ShadowOwner.NAME.offset()).copyFrom(MemorySegment.ofArray(name));
         map.put(number, entry);
     }
 }

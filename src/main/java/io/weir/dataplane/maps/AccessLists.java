@@ -6,7 +6,7 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 
 import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.Field;
-import io.weir.dataplane.abi.PoolAbi;
+import io.weir.dataplane.abi.PoolAbi.AccessKey;
 import io.weir.engine.image.AccessList;
 import io.weir.linux.bpf.BpfMap;
 import java.lang.foreign.Arena;
@@ -21,8 +21,7 @@ import java.util.Set;
  * listener does. So a client is checked against the old list or the new one, never a partial list.
  */
 final class AccessLists {
-    private static final int SCOPE_BITS =
-            Byte.SIZE * (PoolAbi.AccessKey.CLIENT.offset() - PoolAbi.AccessKey.LIST.offset());
+    private static final int SCOPE_BITS = Byte.SIZE * (AccessKey.CLIENT.offset() - AccessKey.LIST.offset());
     private static final int BATCH = 4096;
 
     private final BpfMap map;
@@ -45,11 +44,10 @@ final class AccessLists {
             list.forEach((prefix, allows) -> {
                 MemorySegment key = keys.asSlice((long) filled[0] * map.keySize(), map.keySize())
                         .fill((byte) 0);
-                PoolAbi.AccessKey.PREFIX_LENGTH.set(key, SCOPE_BITS + prefix.prefixLength());
-                write(key, PoolAbi.AccessKey.LIST, list.id());
-                PoolAbi.AccessKey.FAMILY.set(
-                        key, Addresses.number(prefix.address().family()));
-                Addresses.write(key, PoolAbi.AccessKey.CLIENT, prefix.address());
+                AccessKey.PREFIX_LENGTH.set(key, SCOPE_BITS + prefix.prefixLength());
+                write(key, AccessKey.LIST, list.id());
+                AccessKey.FAMILY.set(key, Addresses.number(prefix.address().family()));
+                Addresses.write(key, AccessKey.CLIENT, prefix.address());
                 values.setAtIndex(JAVA_INT, filled[0]++, allows ? 1 : 0);
                 if (filled[0] == BATCH) {
                     map.updateAll(keys, values, BATCH);
@@ -72,12 +70,12 @@ final class AccessLists {
         if (written.retainAll(used) || !isComplete) {
             List<byte[]> unused = new ArrayList<>();
             map.forEach((key, _) -> {
-                if (!used.contains(read(key, PoolAbi.AccessKey.LIST))) {
+                if (!used.contains(read(key, AccessKey.LIST))) {
                     unused.add(key.toArray(JAVA_BYTE));
                 }
             });
             try (Arena arena = Arena.ofConfined()) {
-                MemorySegment key = PoolAbi.AccessKey.LAYOUT.allocate(arena);
+                MemorySegment key = AccessKey.LAYOUT.allocate(arena);
                 unused.forEach(bytes -> map.delete(key.copyFrom(MemorySegment.ofArray(bytes))));
             }
         }

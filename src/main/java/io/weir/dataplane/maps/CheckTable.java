@@ -3,6 +3,7 @@ package io.weir.dataplane.maps;
 
 import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.FlowAbi;
+import io.weir.dataplane.abi.FlowAbi.Check;
 import io.weir.dataplane.abi.Tunnel;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.model.DirectReturn;
@@ -26,12 +27,12 @@ public record CheckTable(BpfMap checks) {
             MemorySegment key = FlowAbi.CheckKey.LAYOUT.allocate(arena);
             FlowAbi.CheckKey.OWN_PORT.set(key, ownPort);
             FlowAbi.CheckKey.PORT.set(key, target.port());
-            MemorySegment check = FlowAbi.Check.LAYOUT.allocate(arena);
-            Addresses.write(check, FlowAbi.Check.VIP, vip);
-            Addresses.write(check, FlowAbi.Check.TARGET, target.address());
-            client.ifPresent(address -> Addresses.write(check, FlowAbi.Check.CLIENT, address));
-            FlowAbi.Check.TUNNEL.set(check, Tunnel.of(directReturn, target.address()));
-            FlowAbi.Check.FAMILY.set(check, Addresses.number(vip.family()));
+            MemorySegment check = Check.LAYOUT.allocate(arena);
+            Addresses.write(check, Check.VIP, vip);
+            Addresses.write(check, Check.TARGET, target.address());
+            client.ifPresent(address -> Addresses.write(check, Check.CLIENT, address));
+            Check.TUNNEL.set(check, Tunnel.of(directReturn, target.address()));
+            Check.FAMILY.set(check, Addresses.number(vip.family()));
             checks.update(key, check);
         }
     }

@@ -10,7 +10,9 @@ import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.PoolAbi;
 import io.weir.dataplane.abi.Reason;
 import io.weir.dataplane.abi.ServiceAbi;
-import io.weir.dataplane.abi.TargetAbi;
+import io.weir.dataplane.abi.TargetAbi.ConnectionCounts;
+import io.weir.dataplane.abi.TargetAbi.ConnectionKey;
+import io.weir.dataplane.abi.TargetAbi.TargetCounters;
 import io.weir.engine.Tally;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.Cpus;
@@ -136,27 +138,27 @@ public final class Counters implements DataPathCounts {
 
     private static TargetCounts counts(BpfMap map, MemorySegment value, int open) {
         return new TargetCounts(
-                sum(map, value, TargetAbi.TargetCounters.PACKETS, FlowAbi.DIRECTION_FORWARD),
-                sum(map, value, TargetAbi.TargetCounters.PACKETS, FlowAbi.DIRECTION_REPLY),
-                sum(map, value, TargetAbi.TargetCounters.BYTES, FlowAbi.DIRECTION_FORWARD),
-                sum(map, value, TargetAbi.TargetCounters.BYTES, FlowAbi.DIRECTION_REPLY),
-                sum(map, value, TargetAbi.TargetCounters.CONNECTIONS, 0),
+                sum(map, value, TargetCounters.PACKETS, FlowAbi.DIRECTION_FORWARD),
+                sum(map, value, TargetCounters.PACKETS, FlowAbi.DIRECTION_REPLY),
+                sum(map, value, TargetCounters.BYTES, FlowAbi.DIRECTION_FORWARD),
+                sum(map, value, TargetCounters.BYTES, FlowAbi.DIRECTION_REPLY),
+                sum(map, value, TargetCounters.CONNECTIONS, 0),
                 open,
-                sum(map, value, TargetAbi.TargetCounters.SYNS, 0),
-                sum(map, value, TargetAbi.TargetCounters.HANDSHAKES, 0),
-                sum(map, value, TargetAbi.TargetCounters.HANDSHAKE_RESETS, 0),
-                sum(map, value, TargetAbi.TargetCounters.HANDSHAKE_TIMEOUTS, 0),
-                sum(map, value, TargetAbi.TargetCounters.EARLY_RESETS, 0));
+                sum(map, value, TargetCounters.SYNS, 0),
+                sum(map, value, TargetCounters.HANDSHAKES, 0),
+                sum(map, value, TargetCounters.HANDSHAKE_RESETS, 0),
+                sum(map, value, TargetCounters.HANDSHAKE_TIMEOUTS, 0),
+                sum(map, value, TargetCounters.EARLY_RESETS, 0));
     }
 
     /** The number of a target's established and closing flows. */
     public long active(int index) {
-        return sumOfTarget(index, TargetAbi.TargetCounters.ACTIVE);
+        return sumOfTarget(index, TargetCounters.ACTIVE);
     }
 
     /** The number of a target's flows that are not confirmed. */
     public long halfOpen(int index) {
-        return sumOfTarget(index, TargetAbi.TargetCounters.HALF_OPEN);
+        return sumOfTarget(index, TargetCounters.HALF_OPEN);
     }
 
     private long sumOfTarget(int index, Field field) {
@@ -168,11 +170,11 @@ public final class Counters implements DataPathCounts {
     public long open(int proxy, int target) {
         BpfMap map = maps.apply(MapShape.CONNECTIONS);
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment key = TargetAbi.ConnectionKey.LAYOUT.allocate(arena);
-            TargetAbi.ConnectionKey.PROXY.set(key, proxy);
-            TargetAbi.ConnectionKey.TARGET.set(key, target);
+            MemorySegment key = ConnectionKey.LAYOUT.allocate(arena);
+            ConnectionKey.PROXY.set(key, proxy);
+            ConnectionKey.TARGET.set(key, target);
             MemorySegment value = arena.allocate(map.valueSize(), 8);
-            return map.lookup(key, value) ? sum(map, value, TargetAbi.ConnectionCounts.OPEN, 0) : 0;
+            return map.lookup(key, value) ? sum(map, value, ConnectionCounts.OPEN, 0) : 0;
         }
     }
 
@@ -201,8 +203,7 @@ public final class Counters implements DataPathCounts {
         map.forEach((key, value) -> counts.put(
                 place(key),
                 new Connections(
-                        sum(map, value, TargetAbi.ConnectionCounts.OPENED, 0),
-                        sum(map, value, TargetAbi.ConnectionCounts.OPEN, 0))));
+                        sum(map, value, ConnectionCounts.OPENED, 0), sum(map, value, ConnectionCounts.OPEN, 0))));
         return counts;
     }
 
@@ -214,10 +215,10 @@ public final class Counters implements DataPathCounts {
         pairs.forEach((key, value) -> {
             Place place = place(key);
             if (indices.contains(place.target())) {
-                long open = Math.max(0, sum(pairs, value, TargetAbi.ConnectionCounts.OPEN, 0));
+                long open = Math.max(0, sum(pairs, value, ConnectionCounts.OPEN, 0));
                 traffic.put(place, new Traffic(open, Traffic.NONE.forward(), Traffic.NONE.reverse()));
                 for (int cpu = 0; cpu < Cpus.possible(); cpu++) {
-                    add(traffic, place, TargetAbi.ConnectionCounts.TRAFFIC.slice(ofCpu(pairs, value, cpu), 0));
+                    add(traffic, place, ConnectionCounts.TRAFFIC.slice(ofCpu(pairs, value, cpu), 0));
                 }
             }
         });
@@ -237,10 +238,10 @@ public final class Counters implements DataPathCounts {
     }
 
     private static void addSlots(Map<Place, Traffic> traffic, int target, MemorySegment counters) {
-        for (int slot = 0; slot < TargetAbi.TargetCounters.PROXIES.count(); slot++) {
-            int proxy = (int) TargetAbi.TargetCounters.PROXIES.get(counters, slot);
+        for (int slot = 0; slot < TargetCounters.PROXIES.count(); slot++) {
+            int proxy = (int) TargetCounters.PROXIES.get(counters, slot);
             if (proxy != 0) {
-                add(traffic, new Place(proxy, target), TargetAbi.TargetCounters.PROXY_TRAFFIC.slice(counters, slot));
+                add(traffic, new Place(proxy, target), TargetCounters.PROXY_TRAFFIC.slice(counters, slot));
             }
         }
     }
@@ -260,8 +261,7 @@ public final class Counters implements DataPathCounts {
     public Map<Place, Long> sourcePorts() {
         Map<Place, Long> counts = new HashMap<>();
         BpfMap map = maps.apply(MapShape.CONNECTIONS);
-        map.forEach((key, value) ->
-                counts.put(place(key), Math.max(0, sum(map, value, TargetAbi.ConnectionCounts.PORTS, 0))));
+        map.forEach((key, value) -> counts.put(place(key), Math.max(0, sum(map, value, ConnectionCounts.PORTS, 0))));
         return counts;
     }
 
@@ -369,8 +369,6 @@ public final class Counters implements DataPathCounts {
     }
 
     private static Place place(MemorySegment connectionKey) {
-        return new Place(
-                TargetAbi.ConnectionKey.PROXY.getInt(connectionKey),
-                TargetAbi.ConnectionKey.TARGET.getInt(connectionKey));
+        return new Place(ConnectionKey.PROXY.getInt(connectionKey), ConnectionKey.TARGET.getInt(connectionKey));
     }
 }

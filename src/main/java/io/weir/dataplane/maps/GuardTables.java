@@ -3,7 +3,7 @@ package io.weir.dataplane.maps;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
 import io.weir.dataplane.abi.Addresses;
-import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.abi.NodeAbi.OwnAddress;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
@@ -52,7 +52,7 @@ public final class GuardTables {
         remove(index);
         if (!uses.containsKey(address)) {
             try (Arena arena = Arena.ofConfined()) {
-                hosts.update(NodeAbi.OwnAddress.encode(address, arena), arena.allocateFrom(JAVA_INT, 1));
+                hosts.update(OwnAddress.encode(address, arena), arena.allocateFrom(JAVA_INT, 1));
             }
         }
         uses.merge(address, 1, Integer::sum);
@@ -73,14 +73,14 @@ public final class GuardTables {
 
     private void delete(Collection<IpAddress> addresses) {
         try (Arena arena = Arena.ofConfined()) {
-            addresses.forEach(address -> hosts.delete(NodeAbi.OwnAddress.encode(address, arena)));
+            addresses.forEach(address -> hosts.delete(OwnAddress.encode(address, arena)));
         }
     }
 
     public Set<IpAddress> hosts() {
         Set<IpAddress> found = new HashSet<>();
-        hosts.forEach((key, _) -> found.add(Addresses.read(
-                key, NodeAbi.OwnAddress.ADDRESS, Addresses.family(NodeAbi.OwnAddress.FAMILY.getInt(key)))));
+        hosts.forEach((key, _) ->
+                found.add(Addresses.read(key, OwnAddress.ADDRESS, Addresses.family(OwnAddress.FAMILY.getInt(key)))));
         return found;
     }
 

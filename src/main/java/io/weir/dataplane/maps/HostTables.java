@@ -6,6 +6,8 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.abi.NodeAbi.Link;
+import io.weir.dataplane.abi.NodeAbi.ServerMac;
 import io.weir.dataplane.host.HostLinks;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.net.NetworkLink;
@@ -89,10 +91,10 @@ public final class HostTables {
 
     /** Returns the value to write and remembers it for {@link #isRefusing}. */
     private MemorySegment linkValue(HostLinks host, NetworkLink link, int flags) {
-        MemorySegment value = NodeAbi.Link.LAYOUT.allocate();
+        MemorySegment value = Link.LAYOUT.allocate();
         written.put(link.index(), flags);
-        NodeAbi.Link.FLAGS.set(value, flags);
-        NodeAbi.Link.MASTER.set(value, host.bond(link));
+        Link.FLAGS.set(value, flags);
+        Link.MASTER.set(value, host.bond(link));
         return value;
     }
 
@@ -100,7 +102,7 @@ public final class HostTables {
     private boolean isRefusing(int index) {
         long now = System.nanoTime();
         boolean hadFlag = (written.getOrDefault(index, 0) & NodeAbi.LINK_REDIRECT) != 0;
-        if (hadFlag && (NodeAbi.Link.FLAGS.getInt(links.get(index)) & NodeAbi.LINK_REDIRECT) == 0) {
+        if (hadFlag && (Link.FLAGS.getInt(links.get(index)) & NodeAbi.LINK_REDIRECT) == 0) {
             int times =
                     Optional.ofNullable(refusals.get(index)).map(Refusal::times).orElse(0);
             long pause = REFUSED.toNanos() << Math.min(times, MOST_DOUBLINGS);
@@ -157,12 +159,12 @@ public final class HostTables {
     public static void writeServerMacs(BpfMap map, Map<IpAddress, List<byte[]>> macs) {
         Map<ByteBuffer, byte[]> wanted = new HashMap<>();
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment struct = NodeAbi.ServerMac.LAYOUT.allocate(arena);
+            MemorySegment struct = ServerMac.LAYOUT.allocate(arena);
             macs.forEach((vip, servers) -> servers.forEach(mac -> {
                 struct.fill((byte) 0);
-                Addresses.write(struct, NodeAbi.ServerMac.VIP, vip);
-                NodeAbi.ServerMac.FAMILY.set(struct, Addresses.number(vip.family()));
-                struct.asSlice(NodeAbi.ServerMac.MAC.offset()).copyFrom(MemorySegment.ofArray(mac));
+                Addresses.write(struct, ServerMac.VIP, vip);
+                ServerMac.FAMILY.set(struct, Addresses.number(vip.family()));
+                struct.asSlice(ServerMac.MAC.offset()).copyFrom(MemorySegment.ofArray(mac));
                 wanted.put(key(struct), PRESENT);
             }));
         }

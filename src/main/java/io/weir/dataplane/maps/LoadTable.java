@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.dataplane.maps;
 
-import io.weir.dataplane.abi.PoolAbi;
+import io.weir.dataplane.abi.PoolAbi.Load;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.MappedArray;
 import io.weir.stats.TargetLoads;
@@ -23,15 +23,15 @@ public final class LoadTable implements TargetLoads, AutoCloseable {
     void putLimits(Map<Integer, Integer> limits) {
         limited.stream()
                 .filter(index -> !limits.containsKey(index))
-                .forEach(index -> loads.writeInt(index, PoolAbi.Load.LIMIT.offset(), 0));
-        limits.forEach((index, limit) -> loads.writeInt(index, PoolAbi.Load.LIMIT.offset(), limit));
+                .forEach(index -> loads.writeInt(index, Load.LIMIT.offset(), 0));
+        limits.forEach((index, limit) -> loads.writeInt(index, Load.LIMIT.offset(), limit));
         limited = limits.keySet();
     }
 
     Map<Integer, Integer> limits() {
         Map<Integer, Integer> limits = new HashMap<>();
         for (int index = 0; index < loads.entries(); index++) {
-            int limit = loads.readInt(index, PoolAbi.Load.LIMIT.offset());
+            int limit = loads.readInt(index, Load.LIMIT.offset());
             if (limit != 0) {
                 limits.put(index, limit);
             }
@@ -42,12 +42,12 @@ public final class LoadTable implements TargetLoads, AutoCloseable {
 
     @Override
     public int limit(int index) {
-        return loads.readInt(index, PoolAbi.Load.LIMIT.offset());
+        return loads.readInt(index, Load.LIMIT.offset());
     }
 
     @Override
     public int open(int index) {
-        return loads.readInt(index, PoolAbi.Load.ACTIVE.offset());
+        return loads.readInt(index, Load.ACTIVE.offset());
     }
 
     @Override

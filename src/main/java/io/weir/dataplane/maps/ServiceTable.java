@@ -4,6 +4,11 @@ import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ServiceAbi;
+import io.weir.dataplane.abi.ServiceAbi.RangeKey;
+import io.weir.dataplane.abi.ServiceAbi.Route;
+import io.weir.dataplane.abi.ServiceAbi.RouteKey;
+import io.weir.dataplane.abi.ServiceAbi.Service;
+import io.weir.dataplane.abi.ServiceAbi.ServiceKey;
 import io.weir.engine.image.AccessList;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.ServiceOptions;
@@ -33,9 +38,9 @@ final class ServiceTable {
     private static final int SCOPE_BITS = 32;
 
     /** Bits of a listener's key before the port. */
-    private static final int RANGE_BITS = Byte.SIZE * ServiceAbi.ServiceKey.PORT.offset();
+    private static final int RANGE_BITS = Byte.SIZE * ServiceKey.PORT.offset();
 
-    private static final int FAMILY_SOURCES = ServiceAbi.Service.SOURCES.count() / 2;
+    private static final int FAMILY_SOURCES = Service.SOURCES.count() / 2;
 
     private final BpfMap services;
     private final BpfMap ranges;
@@ -53,26 +58,21 @@ final class ServiceTable {
 
     void put(Image.ServiceKey key, Image.Service service) {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment value = ServiceAbi.Service.LAYOUT.allocate(arena);
-            ServiceAbi.Service.PROXY.set(value, service.proxy());
-            ServiceAbi.Service.GROUP.set(value, service.group());
-            ServiceAbi.Service.FLAGS.set(value, bits(service.options().flags()));
-            ServiceAbi.Service.HELLO_TIMEOUT_MS.set(
-                    value, service.options().helloTimeout().toMillis());
-            ServiceAbi.Service.GUE_PORT.set(value, service.options().guePort());
-            ServiceAbi.Service.RETRIES.set(value, service.options().retries());
+            MemorySegment value = Service.LAYOUT.allocate(arena);
+            Service.PROXY.set(value, service.proxy());
+            Service.GROUP.set(value, service.group());
+            Service.FLAGS.set(value, bits(service.options().flags()));
+            Service.HELLO_TIMEOUT_MS.set(value, service.options().helloTimeout().toMillis());
+            Service.GUE_PORT.set(value, service.options().guePort());
+            Service.RETRIES.set(value, service.options().retries());
             AccessLists.write(
-                    value,
-                    ServiceAbi.Service.ACCESS_LIST,
-                    service.options().access().id());
-            ProxyTable.write(
-                    ServiceAbi.Service.OPTIONS.slice(value, 0),
-                    service.options().ofFlows());
+                    value, Service.ACCESS_LIST, service.options().access().id());
+            ProxyTable.write(Service.OPTIONS.slice(value, 0), service.options().ofFlows());
             for (IpAddress source : service.options().sources()) {
                 int half = source.family() == IpAddress.Family.V6 ? 1 : 0;
-                int count = (int) ServiceAbi.Service.SOURCE_COUNTS.get(value, half);
-                ServiceAbi.Service.SOURCES.set(value, half * FAMILY_SOURCES + count, sources.number(source));
-                ServiceAbi.Service.SOURCE_COUNTS.set(value, half, count + 1);
+                int count = (int) Service.SOURCE_COUNTS.get(value, half);
+                Service.SOURCES.set(value, half * FAMILY_SOURCES + count, sources.number(source));
+                Service.SOURCE_COUNTS.set(value, half, count + 1);
             }
             if (key.portBits() == 0) {
                 services.update(key(key, arena), value);
@@ -97,9 +97,7 @@ final class ServiceTable {
         IntFunction<IpAddress> named = SourceTable.reader(maps);
         services.forEach((key, value) -> found.put(key(key, 0), service(value, named)));
         ranges.forEach((key, value) -> found.put(
-                key(
-                        ServiceAbi.RangeKey.LISTENER.slice(key, 0),
-                        ServiceAbi.RangeKey.PREFIX_LENGTH.getInt(key) - RANGE_BITS),
+                key(RangeKey.LISTENER.slice(key, 0), RangeKey.PREFIX_LENGTH.getInt(key) - RANGE_BITS),
                 service(value, named)));
         return found;
     }
@@ -114,26 +112,25 @@ final class ServiceTable {
 
     private static IntStream sourceNumbers(MemorySegment value) {
         return IntStream.range(0, 2 * FAMILY_SOURCES)
-                .filter(i -> i % FAMILY_SOURCES < ServiceAbi.Service.SOURCE_COUNTS.get(value, i / FAMILY_SOURCES))
-                .map(i -> (int) ServiceAbi.Service.SOURCES.get(value, i));
+                .filter(i -> i % FAMILY_SOURCES < Service.SOURCE_COUNTS.get(value, i / FAMILY_SOURCES))
+                .map(i -> (int) Service.SOURCES.get(value, i));
     }
 
     private static Image.Service service(MemorySegment value, IntFunction<IpAddress> named) {
-        boolean hasSources =
-                ServiceAbi.Service.SOURCES.get(value, 0) + ServiceAbi.Service.SOURCES.get(value, FAMILY_SOURCES) != 0;
+        boolean hasSources = Service.SOURCES.get(value, 0) + Service.SOURCES.get(value, FAMILY_SOURCES) != 0;
         return new Image.Service(
-                ServiceAbi.Service.PROXY.getInt(value),
-                ServiceAbi.Service.GROUP.getInt(value),
+                Service.PROXY.getInt(value),
+                Service.GROUP.getInt(value),
                 new ServiceOptions(
-                        flags(ServiceAbi.Service.FLAGS.getInt(value)),
-                        Duration.ofMillis(ServiceAbi.Service.HELLO_TIMEOUT_MS.getInt(value)),
+                        flags(Service.FLAGS.getInt(value)),
+                        Duration.ofMillis(Service.HELLO_TIMEOUT_MS.getInt(value)),
                         hasSources
                                 ? sourceNumbers(value).mapToObj(named).sorted().toList()
                                 : List.of(),
-                        ServiceAbi.Service.GUE_PORT.getInt(value),
-                        ServiceAbi.Service.RETRIES.getInt(value),
-                        AccessList.known(AccessLists.read(value, ServiceAbi.Service.ACCESS_LIST)),
-                        ProxyTable.read(ServiceAbi.Service.OPTIONS.slice(value, 0))));
+                        Service.GUE_PORT.getInt(value),
+                        Service.RETRIES.getInt(value),
+                        AccessList.known(AccessLists.read(value, Service.ACCESS_LIST)),
+                        ProxyTable.read(Service.OPTIONS.slice(value, 0))));
     }
 
     /** Numbers of the proxies that have a listener. */
@@ -148,16 +145,15 @@ final class ServiceTable {
     }
 
     static MemorySegment value(Image.Route route, Arena arena) {
-        MemorySegment value = ServiceAbi.Route.LAYOUT.allocate(arena);
-        ServiceAbi.Route.GROUP.set(value, route.group());
-        ServiceAbi.Route.FLAGS.set(value, route.persistent() ? ServiceAbi.SERVICE_PERSISTENT : 0);
+        MemorySegment value = Route.LAYOUT.allocate(arena);
+        Route.GROUP.set(value, route.group());
+        Route.FLAGS.set(value, route.persistent() ? ServiceAbi.SERVICE_PERSISTENT : 0);
         return value;
     }
 
     static Image.Route route(MemorySegment value) {
         return new Image.Route(
-                ServiceAbi.Route.GROUP.getInt(value),
-                (ServiceAbi.Route.FLAGS.getInt(value) & ServiceAbi.SERVICE_PERSISTENT) != 0);
+                Route.GROUP.getInt(value), (Route.FLAGS.getInt(value) & ServiceAbi.SERVICE_PERSISTENT) != 0);
     }
 
     void remove(Image.RouteKey key) {
@@ -169,53 +165,52 @@ final class ServiceTable {
     Map<Image.RouteKey, Image.Route> routes() {
         Map<Image.RouteKey, Image.Route> found = new HashMap<>();
         routes.forEach((key, value) -> {
-            int scope = ServiceAbi.RouteKey.SCOPE.getInt(key);
+            int scope = RouteKey.SCOPE.getInt(key);
             IpAddress.Family family = scope % 2 == 0 ? IpAddress.Family.V4 : IpAddress.Family.V6;
             Cidr source = new Cidr(
-                    Addresses.read(key, ServiceAbi.RouteKey.SOURCE, family),
-                    ServiceAbi.RouteKey.PREFIX_LENGTH.getInt(key) - SCOPE_BITS);
+                    Addresses.read(key, RouteKey.SOURCE, family), RouteKey.PREFIX_LENGTH.getInt(key) - SCOPE_BITS);
             found.put(new Image.RouteKey(scope >>> 1, source), route(value));
         });
         return found;
     }
 
     private static MemorySegment key(Image.ServiceKey key, Arena arena) {
-        MemorySegment struct = ServiceAbi.ServiceKey.LAYOUT.allocate(arena);
+        MemorySegment struct = ServiceKey.LAYOUT.allocate(arena);
         key.address().ifPresent(address -> {
-            Addresses.write(struct, ServiceAbi.ServiceKey.ADDRESS, address);
-            ServiceAbi.ServiceKey.FAMILY.set(struct, Addresses.number(address.family()));
+            Addresses.write(struct, ServiceKey.ADDRESS, address);
+            ServiceKey.FAMILY.set(struct, Addresses.number(address.family()));
         });
-        ServiceAbi.ServiceKey.INTERFACE.set(struct, key.interfaceIndex());
-        ServiceAbi.ServiceKey.PORT.set(struct, key.port());
-        ServiceAbi.ServiceKey.PROTOCOL.set(struct, key.protocol().number());
+        ServiceKey.INTERFACE.set(struct, key.interfaceIndex());
+        ServiceKey.PORT.set(struct, key.port());
+        ServiceKey.PROTOCOL.set(struct, key.protocol().number());
         return struct;
     }
 
     private static MemorySegment range(Image.ServiceKey key, Arena arena) {
-        MemorySegment struct = ServiceAbi.RangeKey.LAYOUT.allocate(arena);
-        ServiceAbi.RangeKey.PREFIX_LENGTH.set(struct, RANGE_BITS + key.portBits());
-        ServiceAbi.RangeKey.LISTENER.slice(struct, 0).copyFrom(key(key, arena));
+        MemorySegment struct = RangeKey.LAYOUT.allocate(arena);
+        RangeKey.PREFIX_LENGTH.set(struct, RANGE_BITS + key.portBits());
+        RangeKey.LISTENER.slice(struct, 0).copyFrom(key(key, arena));
         return struct;
     }
 
     private static Image.ServiceKey key(MemorySegment struct, int portBits) {
-        int family = ServiceAbi.ServiceKey.FAMILY.getInt(struct);
+        int family = ServiceKey.FAMILY.getInt(struct);
         return new Image.ServiceKey(
                 family == Abi.FAMILY_ANY
                         ? Optional.empty()
-                        : Optional.of(Addresses.read(struct, ServiceAbi.ServiceKey.ADDRESS, Addresses.family(family))),
-                ServiceAbi.ServiceKey.INTERFACE.getInt(struct),
-                ServiceAbi.ServiceKey.PORT.getInt(struct),
+                        : Optional.of(Addresses.read(struct, ServiceKey.ADDRESS, Addresses.family(family))),
+                ServiceKey.INTERFACE.getInt(struct),
+                ServiceKey.PORT.getInt(struct),
                 portBits,
-                Protocol.ofNumber(ServiceAbi.ServiceKey.PROTOCOL.getInt(struct)));
+                Protocol.ofNumber(ServiceKey.PROTOCOL.getInt(struct)));
     }
 
     private static MemorySegment key(Image.RouteKey key, Arena arena) {
-        MemorySegment struct = ServiceAbi.RouteKey.LAYOUT.allocate(arena);
+        MemorySegment struct = RouteKey.LAYOUT.allocate(arena);
         boolean v6 = key.source().address().family() == IpAddress.Family.V6;
-        ServiceAbi.RouteKey.PREFIX_LENGTH.set(struct, SCOPE_BITS + key.source().prefixLength());
-        ServiceAbi.RouteKey.SCOPE.set(struct, key.proxy() * 2L + (v6 ? 1 : 0));
-        Addresses.write(struct, ServiceAbi.RouteKey.SOURCE, key.source().address());
+        RouteKey.PREFIX_LENGTH.set(struct, SCOPE_BITS + key.source().prefixLength());
+        RouteKey.SCOPE.set(struct, key.proxy() * 2L + (v6 ? 1 : 0));
+        Addresses.write(struct, RouteKey.SOURCE, key.source().address());
         return struct;
     }
 

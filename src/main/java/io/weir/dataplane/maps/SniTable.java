@@ -2,7 +2,7 @@ package io.weir.dataplane.maps;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
-import io.weir.dataplane.abi.ServiceAbi;
+import io.weir.dataplane.abi.ServiceAbi.SniKey;
 import io.weir.engine.image.Image;
 import io.weir.linux.bpf.BpfMap;
 import java.lang.foreign.Arena;
@@ -47,7 +47,7 @@ final class SniTable {
     Map<Image.SniKey, Image.Route> read() {
         Map<Image.SniKey, Image.Route> found = new HashMap<>();
         routes.forEach((key, value) -> found.put(
-                new Image.SniKey(ServiceAbi.SniKey.PROXY.getInt(key), key.getString(ServiceAbi.SniKey.NAME.offset())),
+                new Image.SniKey(SniKey.PROXY.getInt(key), key.getString(SniKey.NAME.offset())),
                 ServiceTable.route(value)));
         return found;
     }
@@ -74,9 +74,9 @@ final class SniTable {
     }
 
     private static MemorySegment key(Image.SniKey key, Arena arena) {
-        MemorySegment struct = ServiceAbi.SniKey.LAYOUT.allocate(arena);
-        ServiceAbi.SniKey.PROXY.set(struct, key.proxy());
-        struct.setString(ServiceAbi.SniKey.NAME.offset(), key.name());
+        MemorySegment struct = SniKey.LAYOUT.allocate(arena);
+        SniKey.PROXY.set(struct, key.proxy());
+        struct.setString(SniKey.NAME.offset(), key.name());
         return struct;
     }
 }

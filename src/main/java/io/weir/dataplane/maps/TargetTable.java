@@ -4,7 +4,8 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 
 import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.MapShape;
-import io.weir.dataplane.abi.TargetAbi;
+import io.weir.dataplane.abi.TargetAbi.Target;
+import io.weir.dataplane.abi.TargetAbi.TargetKey;
 import io.weir.engine.DataplaneException;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.net.NetworkInterfaces;
@@ -35,14 +36,13 @@ public final class TargetTable {
     void put(int index, Endpoint endpoint) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment number = arena.allocateFrom(JAVA_INT, index);
-            MemorySegment value = TargetAbi.Target.LAYOUT.allocate(arena);
-            Addresses.write(value, TargetAbi.Target.ADDRESS, endpoint.address());
-            TargetAbi.Target.PORT.set(value, endpoint.port());
-            TargetAbi.Target.FAMILY.set(
-                    value, Addresses.number(endpoint.address().family()));
-            TargetAbi.Target.INTERFACE.set(value, zone(endpoint));
+            MemorySegment value = Target.LAYOUT.allocate(arena);
+            Addresses.write(value, Target.ADDRESS, endpoint.address());
+            Target.PORT.set(value, endpoint.port());
+            Target.FAMILY.set(value, Addresses.number(endpoint.address().family()));
+            Target.INTERFACE.set(value, zone(endpoint));
 
-            if (TargetAbi.Target.FAMILY.get(targets.get(index)) == 0) {
+            if (Target.FAMILY.get(targets.get(index)) == 0) {
                 // A reused index has no flows, but still the counters of its former target.
                 counters.update(number, arena.allocate(counters.valueSize(), 8));
             }
@@ -58,7 +58,7 @@ public final class TargetTable {
             if (indices.lookup(key, pointed) && pointed.get(JAVA_INT, 0) == index) {
                 indices.delete(key);
             }
-            targets.update(arena.allocateFrom(JAVA_INT, index), TargetAbi.Target.LAYOUT.allocate(arena));
+            targets.update(arena.allocateFrom(JAVA_INT, index), Target.LAYOUT.allocate(arena));
         }
     }
 
@@ -70,16 +70,16 @@ public final class TargetTable {
      */
     public void putRoute(int index, int source, int networkBits) {
         MemorySegment value = targets.get(index);
-        if (TargetAbi.Target.SOURCE.get(value) != source || TargetAbi.Target.NETWORK_BITS.get(value) != networkBits) {
-            TargetAbi.Target.SOURCE.set(value, source);
-            TargetAbi.Target.NETWORK_BITS.set(value, networkBits);
+        if (Target.SOURCE.get(value) != source || Target.NETWORK_BITS.get(value) != networkBits) {
+            Target.SOURCE.set(value, source);
+            Target.NETWORK_BITS.set(value, networkBits);
             targets.put(index, value);
         }
     }
 
     Set<Integer> sourceNumbers() {
         Set<Integer> numbers = new HashSet<>();
-        targets.forEach((_, value) -> numbers.add(TargetAbi.Target.SOURCE.getInt(value)));
+        targets.forEach((_, value) -> numbers.add(Target.SOURCE.getInt(value)));
         return numbers;
     }
 
@@ -98,18 +98,18 @@ public final class TargetTable {
 
     /** Empty if the entry is not in use. */
     private static Optional<Endpoint> endpoint(MemorySegment value) {
-        int family = TargetAbi.Target.FAMILY.getInt(value);
+        int family = Target.FAMILY.getInt(value);
         if (family == 0) {
             return Optional.empty();
         }
-        IpAddress address = Addresses.read(value, TargetAbi.Target.ADDRESS, Addresses.family(family));
-        int zone = TargetAbi.Target.INTERFACE.getInt(value);
+        IpAddress address = Addresses.read(value, Target.ADDRESS, Addresses.family(family));
+        int zone = Target.INTERFACE.getInt(value);
         return Optional.of(new Endpoint(
                 address,
                 zone == 0
                         ? Optional.empty()
                         : Optional.of(NetworkInterfaces.name(zone).orElse("if" + zone)),
-                TargetAbi.Target.PORT.getInt(value)));
+                Target.PORT.getInt(value)));
     }
 
     private static int zone(Endpoint endpoint) {
@@ -121,10 +121,10 @@ public final class TargetTable {
     }
 
     private static MemorySegment key(Endpoint endpoint, Arena arena) {
-        MemorySegment key = TargetAbi.TargetKey.LAYOUT.allocate(arena);
-        Addresses.write(key, TargetAbi.TargetKey.ADDRESS, endpoint.address());
-        TargetAbi.TargetKey.PORT.set(key, endpoint.port());
-        TargetAbi.TargetKey.FAMILY.set(key, Addresses.number(endpoint.address().family()));
+        MemorySegment key = TargetKey.LAYOUT.allocate(arena);
+        Addresses.write(key, TargetKey.ADDRESS, endpoint.address());
+        TargetKey.PORT.set(key, endpoint.port());
+        TargetKey.FAMILY.set(key, Addresses.number(endpoint.address().family()));
         return key;
     }
 }

@@ -2,6 +2,7 @@ package io.weir.dataplane.upgrade;
 
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.FlowCommandAbi;
+import io.weir.dataplane.abi.FlowCommandAbi.FlowOrder;
 import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.StoredFlow;
@@ -63,24 +64,24 @@ public record EarlierFlow(
      */
     void write(byte[] command, FlowState as, long now) {
         FlowCommandCodec.writeEnds(command, client, vip, target, protocol);
-        FlowCommandAbi.FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_ADOPT);
-        FlowCommandAbi.FlowOrder.AGE.set(command, Jiffies.elapsed(created, now));
-        FlowCommandAbi.FlowOrder.IDLE.set(command, Jiffies.elapsed(seen, now));
-        FlowCommandAbi.FlowOrder.proxy(command, proxy);
-        FlowCommandAbi.FlowOrder.STATE.set(command, as.ordinal());
-        FlowCommandAbi.FlowOrder.FLAGS.set(command, flags);
-        FlowCommandAbi.FlowOrder.ANSWERED.set(command, answered);
-        FlowCommandAbi.FlowOrder.INDEX.set(command, index);
-        FlowCommandAbi.FlowOrder.ACKNOWLEDGMENT.set(command, acknowledgment);
-        FlowCommandAbi.FlowOrder.SCALES.set(command, scales);
-        FlowCommandAbi.FlowOrder.MODE.set(command, translation.mode());
-        FlowCommandAbi.FlowOrder.SOURCE.set(command, translation.source());
-        FlowCommandAbi.FlowOrder.SOURCE_PORT.set(command, translation.sourcePort());
-        FlowCommandAbi.FlowOrder.TUNNEL.set(command, translation.tunnel());
-        FlowCommandAbi.FlowOrder.FIRST_SEQUENCE.set(command, translation.firstSequence());
-        FlowCommandAbi.FlowOrder.PACKETS.set(command, FlowAbi.DIRECTION_FORWARD, totals.packetsToTarget());
-        FlowCommandAbi.FlowOrder.PACKETS.set(command, FlowAbi.DIRECTION_REPLY, totals.packetsToClient());
-        FlowCommandAbi.FlowOrder.BYTES.set(command, FlowAbi.DIRECTION_FORWARD, totals.bytesToTarget());
-        FlowCommandAbi.FlowOrder.BYTES.set(command, FlowAbi.DIRECTION_REPLY, totals.bytesToClient());
+        FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_ADOPT);
+        FlowOrder.AGE.set(command, Jiffies.elapsed(created, now));
+        FlowOrder.IDLE.set(command, Jiffies.elapsed(seen, now));
+        FlowOrder.proxy(command, proxy);
+        FlowOrder.STATE.set(command, as.ordinal());
+        FlowOrder.FLAGS.set(command, flags);
+        FlowOrder.ANSWERED.set(command, answered);
+        FlowOrder.INDEX.set(command, index);
+        FlowOrder.ACKNOWLEDGMENT.set(command, acknowledgment);
+        FlowOrder.SCALES.set(command, scales);
+        FlowOrder.MODE.set(command, translation.mode());
+        FlowOrder.SOURCE.set(command, translation.source());
+        FlowOrder.SOURCE_PORT.set(command, translation.sourcePort());
+        FlowOrder.TUNNEL.set(command, translation.tunnel());
+        FlowOrder.FIRST_SEQUENCE.set(command, translation.firstSequence());
+        FlowOrder.PACKETS.set(command, FlowAbi.DIRECTION_FORWARD, totals.packetsToTarget());
+        FlowOrder.PACKETS.set(command, FlowAbi.DIRECTION_REPLY, totals.packetsToClient());
+        FlowOrder.BYTES.set(command, FlowAbi.DIRECTION_FORWARD, totals.bytesToTarget());
+        FlowOrder.BYTES.set(command, FlowAbi.DIRECTION_REPLY, totals.bytesToClient());
     }
 }
