@@ -25,7 +25,7 @@ import io.weir.node.Node;
 import io.weir.policy.VipRole;
 import java.util.Map;
 
-/** A running load balancer, and the entry point of the Java API. {@link Node} does the work. */
+/** A running load balancer, and the entry point of the Java API. */
 public final class LoadBalancer implements Operations {
 
     private final Node node;
@@ -35,14 +35,15 @@ public final class LoadBalancer implements Operations {
     }
 
     /**
-     * Starts a load balancer on this host. If a data path already forwards here, it continues, and only the differences
-     * are changed. Drains and forced health of the earlier process hold again. With health checks, the call returns when each
-     * target has a result, or after a minute. If the start fails, this host is left as it was before.
+     * Starts a load balancer on this host. If a data path is already forwarding here, it keeps forwarding and only the
+     * differences are applied. Drains and forced health states of the previous process are restored. With health
+     * checks, the call returns when every target has a result, or after a minute. If the start fails, this host is left
+     * as it was.
      *
-     * @throws ConfigException if the configuration is not safe, or the data path has no room for it
+     * @throws ConfigException if the configuration is unsafe or too large for the data path
      * @throws IllegalStateException if another load balancer uses the same pin path, in this or another process
-     * @throws DataplaneException if the kernel, the pin path or the interfaces do not allow it, or if no listener's
-     *     interface can be attached
+     * @throws DataplaneException if the kernel, the pin path or an interface prevents the start, or if the data path
+     *     cannot be attached to any listening interface
      */
     public static LoadBalancer start(Desired desired) {
         return new LoadBalancer(Node.startEmbedded(desired));
@@ -123,7 +124,7 @@ public final class LoadBalancer implements Operations {
         return node.connections();
     }
 
-    /** Lists and clears the clients that stored persistence keeps with their servers. */
+    /** Lists and clears the client-to-server entries of stored session persistence. */
     public Persistence persistence() {
         return node.persistence();
     }
@@ -133,12 +134,12 @@ public final class LoadBalancer implements Operations {
         return node.stats();
     }
 
-    /** The node's peers. */
+    /** The status and operations of this node's cluster. */
     public Cluster cluster() {
         return node.cluster();
     }
 
-    /** The VRRP role of this node for each VRRP instance, as keepalived reports it; empty until it reports one. */
+    /** This node's role in each VRRP instance, as reported by keepalived. Empty until the first report. */
     public Map<String, VipRole> vipRoles() {
         return node.vipRoles();
     }
@@ -149,8 +150,8 @@ public final class LoadBalancer implements Operations {
     }
 
     /**
-     * The same for a {@link io.prometheus.client.CollectorRegistry} of the program. Unregister it before the load balancer is
-     * closed: after that it can read nothing, and a scrape of the registry fails.
+     * Returns the metrics as a collector for the program's own {@link io.prometheus.client.CollectorRegistry}.
+     * Unregister the collector before closing the load balancer, or later scrapes of the registry fail.
      */
     public Collector collector() {
         return node.metrics().collector();

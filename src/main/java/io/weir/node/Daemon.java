@@ -43,8 +43,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The node that {@code weir run} starts: a load balancer that follows its configuration file, with its admin API and
- * metrics listeners if they are enabled.
+ * The process that {@code weir run} starts: a {@link Node} with configuration reloads, and with the admin API and the
+ * metrics listener if they are enabled.
  */
 public final class Daemon implements RunningNode, Configurations {
 
@@ -60,17 +60,17 @@ public final class Daemon implements RunningNode, Configurations {
     private final ReloadRecord record;
     private final ReloadRequests requests;
     private final Optional<ConfigWatch> watch;
-    private final VipReadiness participation;
+    private final VipReadiness readiness;
     private final Scheduler scheduler = new Scheduler();
 
-    /** Set last, because it says that the node is ready. Reloads can come before. */
+    /** Created last, because it reports readiness to systemd. A reload can run before that. */
     private volatile Optional<SystemdNotifier> systemd = Optional.empty();
 
-    /** @throws IllegalStateException if a port is taken; the start of the load balancer is then undone */
+    /** @throws IllegalStateException if a port is in use; the node's start is then undone */
     public Daemon(Node node, RunRequest request) {
         Settings settings = request.desired().settings();
         this.node = node;
-        this.participation = new VipReadiness(node, settings.pinPath());
+        this.readiness = new VipReadiness(node, settings.pinPath());
         this.source = request.file()
                 .map(file -> new ConfigSource(
                         file,
@@ -101,17 +101,17 @@ public final class Daemon implements RunningNode, Configurations {
             node.undoStart();
             throw failed;
         }
-        participation.start();
+        readiness.start();
         HeapWatch.start(scheduler);
         record.recordConfiguration(configuration().orElseThrow());
         record.recordOwnFile(request.desired());
-        keepLists();
+        saveClientLists();
         LineFile problems = RuntimeFile.CONFIG_PROBLEMS.of(settings.pinPath());
         node.outages()
                 .addSingle(Outage.Kind.CONFIG_UNSAVED, reload.unsaved()::warning)
                 .afterLook(outages -> recordConfigProblems(outages, problems));
         requests.start();
-        Thread.ofVirtual().name("weir-obstacles").start(this::lookAtHost);
+        Thread.ofVirtual().name("weir-obstacles").start(this::logHostObstacles);
         watch.ifPresent(ConfigWatch::start);
         source.filter(_ -> request.watch()).ifPresent(this::reloadIfChanged);
     }
@@ -124,8 +124,8 @@ public final class Daemon implements RunningNode, Configurations {
                 () -> node.engine.now() - node.engine.lastTurn() < ENGINE_STALL_MS);
     }
 
-    /** Saves the lists of clients for the next start. A node with revisions has them in its revisions instead. */
-    private void keepLists() {
+    /** Saves the client lists for the next start. A node with revisions stores the lists in its revisions instead. */
+    private void saveClientLists() {
         configuration()
                 .filter(desired -> source.isPresent() && !desired.settings().revisions())
                 .ifPresent(desired -> StoredClientLists.of(desired.settings().pinPath())
@@ -146,12 +146,12 @@ public final class Daemon implements RunningNode, Configurations {
     }
 
     private void reloadEnded() {
-        keepLists();
+        saveClientLists();
         node.outages().look();
         systemd.ifPresent(SystemdNotifier::refresh);
     }
 
-    private void lookAtHost() {
+    private void logHostObstacles() {
         HostObstacles.atStart(node.status()).forEach(LOG::warn);
     }
 
@@ -159,7 +159,9 @@ public final class Daemon implements RunningNode, Configurations {
         requests.request("the file has changed");
     }
 
-    /** Requests a reload if the file has changed during the start. Differences in the content of lists of clients are ignored. */
+    /**
+     * Requests a reload if the file has changed during the start. Changes in the content of client lists are ignored.
+     */
     private void reloadIfChanged(ConfigSource from) {
         try {
             if (reload.preview(from.read()).stream()
@@ -167,7 +169,7 @@ public final class Daemon implements RunningNode, Configurations {
                 return;
             }
         } catch (ConfigException wrong) {
-            LOG.debug("the file has errors, which the reload reports", wrong);
+            LOG.debug("the file has errors; the reload will report them", wrong);
         }
         fileChanged();
     }
@@ -187,8 +189,8 @@ public final class Daemon implements RunningNode, Configurations {
                 source.map(from -> new AdminReload(reload, from)),
                 this,
                 node::vipRoles,
-                participation::bgp,
-                participation,
+                readiness::bgp,
+                readiness,
                 () -> HostObstacles.of(node.status()),
                 () -> SourceUses.of(node.status()),
                 node.outages()::all,
@@ -234,7 +236,7 @@ public final class Daemon implements RunningNode, Configurations {
         try {
             reload.run(why, source.get()::read);
         } catch (RuntimeException refused) {
-            LOG.debug("the reload was refused, as the log says", refused);
+            LOG.debug("the reload was refused", refused);
         }
     }
 
@@ -261,7 +263,7 @@ public final class Daemon implements RunningNode, Configurations {
         watch.ifPresent(ConfigWatch::close);
         requests.close();
         servers.close();
-        participation.close();
+        readiness.close();
         record.remove();
         node.close();
     }

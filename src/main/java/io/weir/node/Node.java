@@ -215,8 +215,7 @@ public final class Node implements AutoCloseable {
         requireListening();
         statistics.start();
 
-        // 5. Join the cluster. It is added to the resources again, so that the node leaves it before the parts above
-        // stop.
+        // 5. Join the cluster. Adding it to the resources again makes the node leave before its other parts stop.
         this.shared = resources.add(
                 new SharedConfiguration(own, stored, clusterService, local, probes::unresolved, counts),
                 SharedConfiguration::close);

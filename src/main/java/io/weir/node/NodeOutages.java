@@ -21,7 +21,7 @@ import io.weir.node.vip.VipWatch;
 import java.util.List;
 import java.util.Optional;
 
-/** Connects each kind of outage to the part of a load balancer that knows of it. */
+/** Registers a detector for each kind of outage. */
 final class NodeOutages {
 
     private NodeOutages() {}
@@ -46,7 +46,7 @@ final class NodeOutages {
                                 node.status(), vips.roles(), HostAddresses.read(), System.currentTimeMillis()))
                 .addSingle(
                         Kind.PROGRAM_REFUSED,
-                        () -> node.dataplane.delayedBindingRefusal().flatMap(why -> unserved(node.status(), why)))
+                        () -> node.dataplane.delayedBindingRefusal().flatMap(why -> sniRefusal(node.status(), why)))
                 .addSingle(Kind.NO_SOURCE_PORT, () -> ports.find(node.status(), System.nanoTime() / 1_000_000))
                 .addSingle(Kind.ROLE_UNKNOWN, () -> vips.trouble().or(missing::silentEnd))
                 .add(Kind.PEER_DEAD, () -> deadPeers(node.cluster()))
@@ -70,7 +70,7 @@ final class NodeOutages {
         node.shared.addOutages(watch);
     }
 
-    private static Optional<String> unserved(Snapshot status, String refusal) {
+    private static Optional<String> sniRefusal(Snapshot status, String refusal) {
         List<String> names = status.proxies().stream()
                 .filter(proxy -> !proxy.sniRoutes().isEmpty())
                 .map(proxy -> proxy.proxy().name())
@@ -81,7 +81,7 @@ final class NodeOutages {
                         "proxies with SNI routes accept no connection (" + String.join(", ", names) + "): " + refusal);
     }
 
-    /** A peer that died before this node started was never a member here. It shows as a seed that does not answer. */
+    /** A peer that died before this node started is not in the member list. It is reported as an unreachable seed. */
     private static List<Outage> deadPeers(Cluster peers) {
         ClusterStatus cluster = peers.status();
         List<Outage> dead = cluster.nodes().stream()

@@ -14,16 +14,22 @@ import io.weir.stats.DataPathCounts;
 import java.time.Duration;
 import java.util.Optional;
 
-/** The parts of a node that look after its pools beside the engine: stored clients, resets and notifications. */
+/**
+ * Background tasks for target pools: the exchange of stored persistence, connection resets and {@code :notify}
+ * programs.
+ */
 final class PoolServices implements AutoCloseable {
 
     private static final long ROUND_MS = 500;
 
-    /** Without a proxy that stores clients, only what an earlier one has left must expire. */
+    /** If no proxy uses stored persistence, a round only expires leftover entries, so rounds can be rare. */
     private static final long IDLE_ROUND_MS = 60_000;
 
-    /** A round is followed by a pause so many times as long, which matters with a large table. */
-    private static final int REST = 10;
+    /**
+     * The pause after a round is at least this multiple of the round's duration, which limits the cost of a large
+     * table.
+     */
+    private static final int PAUSE_FACTOR = 10;
 
     private final Engine engine;
     private final KernelDataplane dataplane;
@@ -32,7 +38,7 @@ final class PoolServices implements AutoCloseable {
     private final ProcessReaper reaper = new ProcessReaper();
     private final long started;
     private long lastRound;
-    private long rest;
+    private long minPauseMs;
 
     PoolServices(Engine engine, KernelDataplane dataplane, Optional<ClusterService> cluster) {
         this.engine = engine;
@@ -43,7 +49,7 @@ final class PoolServices implements AutoCloseable {
         cluster.ifPresent(peers -> peers.membership().sharePersistence(exchange));
     }
 
-    /** Call this when the first configuration is in force. */
+    /** Call this after the first configuration has been applied. */
     void start(DataPathCounts counts) {
         scheduler.loop("notify", new HealthNotifier(engine, started, reaper)::notifyChanges);
         scheduler.loop("resets", new ConnectionResets(engine, dataplane, counts)::awaitAndReset);
@@ -55,13 +61,13 @@ final class PoolServices implements AutoCloseable {
                 .anyMatch(status ->
                         status.proxy().option(ProxyOption.STORED_PERSISTENCE).isPresent());
         long now = engine.now();
-        if (now - lastRound < Math.max(rest, isUsed ? ROUND_MS : IDLE_ROUND_MS)) {
+        if (now - lastRound < Math.max(minPauseMs, isUsed ? ROUND_MS : IDLE_ROUND_MS)) {
             exchange.flush();
             return;
         }
         lastRound = now;
         exchange.round(engine::now);
-        rest = REST * (engine.now() - now);
+        minPauseMs = PAUSE_FACTOR * (engine.now() - now);
     }
 
     @Override

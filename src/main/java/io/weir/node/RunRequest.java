@@ -6,13 +6,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What to run, and where to reload it from.
+ * The arguments of {@code weir run}.
  *
- * @param desired the configuration at the start
- * @param file the file it was read from; empty if it comes from flags
- * @param statistics whether a flag switched statistics on; this overrides the file
+ * @param desired the initial configuration
+ * @param file the configuration file; empty if the configuration comes from flags
+ * @param statistics whether a flag has enabled statistics, which overrides the file
  * @param watch whether to reload when the file changes
- * @param warnings what the file says without effect, one line each
+ * @param warnings one line for each setting in the file that has no effect
  */
 public record RunRequest(
         Desired desired, Optional<Path> file, boolean statistics, boolean watch, List<String> warnings) {

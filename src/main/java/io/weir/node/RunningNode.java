@@ -5,18 +5,20 @@ import io.weir.model.Desired;
 import java.util.List;
 import java.util.Optional;
 
-/** A running node. */
+/** A running node, as the command line sees it. */
 public interface RunningNode extends AutoCloseable {
 
-    /** Waits for the first health checks, and tells systemd that the node is ready. The node may be stopped meanwhile. */
+    /**
+     * Waits for the first health checks, then reports readiness to systemd. Another thread may stop the node meanwhile.
+     */
     void awaitReady();
 
-    /** What it runs, if it knows better than its file. */
+    /** The active configuration, which can differ from the file. Empty if it is not known. */
     default Optional<Desired> configuration() {
         return Optional.empty();
     }
 
-    /** The interfaces and how the data path is attached to each, one line each. */
+    /** One line for each interface, with the mode in which the data path is attached. */
     List<String> attachments();
 
     /**
@@ -25,7 +27,7 @@ public interface RunningNode extends AutoCloseable {
      */
     void onHangup();
 
-    /** Stops the node. The data path keeps forwarding, unless the settings say otherwise. */
+    /** Stops the node. The data path keeps forwarding, unless the settings have {@code :on-stop :detach}. */
     @Override
     void close();
 }

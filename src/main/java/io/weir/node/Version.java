@@ -9,7 +9,10 @@ import picocli.CommandLine.IVersionProvider;
 /** The version that the build has recorded. */
 public final class Version implements IVersionProvider {
 
-    /** The version, as in {@code 0.1.0}. That of a package also tells the snapshots of one version apart. */
+    /**
+     * The version, such as {@code 0.1.0}. In an installed package, this is the package version, which also identifies
+     * the snapshot.
+     */
     public static String text() {
         return Optional.ofNullable(System.getProperty("weir.package.version")).orElseGet(Version::built);
     }

@@ -29,13 +29,16 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Whether a node takes part in serving the VIPs. keepalived asks its {@link ReadyFile}, BIRD its {@link Announcer}, and an operator may take it out. */
+/**
+ * Decides whether this node may hold the VIPs, and implements standby. keepalived reads the result from the {@link
+ * ReadyFile}, and BIRD gets it from the {@link Announcer}.
+ */
 final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(VipReadiness.class);
 
-    /** For a peer that has just joined, and for keepalived, which needs three answers of weir-ready. */
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    /** Long enough for a peer that has just joined, and for keepalived, which needs three results of weir-ready. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
@@ -47,7 +50,10 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
     private Optional<VipFile> vips = Optional.empty();
     private volatile boolean isStandby;
 
-    /** Told to peers before they are asked, so that two nodes cannot both rely on the other. */
+    /**
+     * Set before the peers are queried, and visible to them, so that two nodes cannot enter standby relying on each
+     * other.
+     */
     private volatile boolean isLeaving;
 
     VipReadiness(Node node, Path pinPath) {
@@ -79,7 +85,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         return node.clusterService.flatMap(ClusterService::behind).or(node.probes::firstChecks);
     }
 
-    /** Why this host should take no VIP although its data path is attached. */
+    /** Why this host must not take a VIP although its data path is attached. */
     private Optional<String> cannotForward() {
         return node.forwarding.standstill().or(() -> node.shared.revisions().flatMap(RevisionService::yields));
     }
@@ -135,10 +141,10 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         if (!force && !isStandby) {
             isLeaving = true;
             try {
-                whyNeeded().ifPresent(why -> {
+                standbyObstacle().ifPresent(why -> {
                     throw new RefusedException(
                             RefusedException.Reason.NOT_NOW,
-                            "this node stays, because " + why + "; --force takes it out all the same");
+                            "this node cannot enter standby, because " + why + "; use --force to override");
                 });
                 set(true, false);
             } finally {
@@ -150,7 +156,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         return await(this::stillServes);
     }
 
-    private Optional<String> whyNeeded() {
+    private Optional<String> standbyObstacle() {
         if (node.clusterService.isEmpty()) {
             return Optional.of("it has no :cluster, so no other node holds its connections");
         }
@@ -158,7 +164,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         Supplier<Optional<String>> alone =
                 () -> Optional.of("no other node can take the VIPs: start one, or see 'weir status' there")
                         .filter(_ -> !cluster.hasPeerInService());
-        return alone.get().or(() -> await(cluster::unheld)).or(alone);
+        return alone.get().or(() -> await(cluster::takeoverObstacle)).or(alone);
     }
 
     private Optional<String> stillServes() {
@@ -175,7 +181,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
                 : bgp.trouble();
     }
 
-    /** Without keepalived's reports, the addresses tell. */
+    /** Whether this host holds a VIP. Without reports from keepalived, this is derived from the host's addresses. */
     private boolean hasVips() {
         Collection<VipRole> roles = node.vipRoles().values();
         HostAddresses host = HostAddresses.read();
@@ -219,9 +225,9 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         node.outages().look();
     }
 
-    /** Returns what is still in the way when patience has run out. */
+    /** Polls until the obstacle is gone. Returns the remaining obstacle after the timeout. */
     private static Optional<String> await(Supplier<Optional<String>> obstacle) {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         Optional<String> last = obstacle.get();
         try {
             while (last.isPresent() && System.nanoTime() - deadline < 0) {
@@ -234,7 +240,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         return last;
     }
 
-    /** The VIPs stay unless the data path goes. */
+    /** The VIPs stay on this host, unless the data path is detached on stop. */
     @Override
     public void close() {
         announcer.close();

@@ -5,7 +5,7 @@ import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 
-/** Addresses, prefixes and endpoints are values. Their text is the same as in a configuration. */
+/** Addresses, prefixes and endpoints are value objects. They parse the same syntax as the configuration file. */
 public final class AddressesExample {
 
     private AddressesExample() {}

@@ -7,7 +7,7 @@ import io.weir.model.Endpoint;
 import java.util.List;
 import java.util.Optional;
 
-/** Opens the circuit of a target by hand, and closes it so that the target returns in steps. */
+/** Opens a target's circuit manually, then closes it so that the target's weight returns gradually. */
 public final class CircuitsExample {
 
     private CircuitsExample() {}

@@ -11,7 +11,7 @@ import io.weir.policy.Decision;
 import java.time.Duration;
 import java.util.Optional;
 
-/** The cluster that the node belongs to. */
+/** Reads the status of the node's cluster, and sends updates to its peers. */
 public final class ClusterExample {
 
     private ClusterExample() {}
@@ -36,10 +36,10 @@ public final class ClusterExample {
                         new Decision.Checked(new ProxyTarget(proxy, target), healthy, healthy ? "" : "said by hand"));
     }
 
-    /** Waits for the next change of another node. */
-    public static Optional<MemberNotice> hear(LoadBalancer lb, Duration patience) throws InterruptedException {
+    /** Waits for the next membership change of a peer. */
+    public static Optional<MemberNotice> hear(LoadBalancer lb, Duration timeout) throws InterruptedException {
         try (Subscription<MemberNotice> notices = lb.cluster().subscribe(16)) {
-            return notices.next(patience);
+            return notices.next(timeout);
         }
     }
 }

@@ -3,7 +3,7 @@ package io.weir.examples;
 import io.weir.LoadBalancer;
 import io.weir.probe.NameStatus;
 
-/** The host names of targets. */
+/** Lists and refreshes the addresses of targets that have host names. */
 public final class DnsExample {
 
     private DnsExample() {}

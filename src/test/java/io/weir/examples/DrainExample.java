@@ -12,10 +12,11 @@ public final class DrainExample {
     private DrainExample() {}
 
     /**
-     * Drains a target, waits for a while until its connections have ended, and gives it back after the work.
+     * Drains a target, waits up to a timeout for its connections to end, runs the work, and returns the target to
+     * service.
      *
-     * @param work runs after the wait
-     * @return the drains with their results
+     * @param work the maintenance to run while the target is drained
+     * @return the final reports of the drains
      */
     public static List<DrainReport> replace(LoadBalancer lb, String proxy, Endpoint target, Runnable work) {
         lb.drains().start(proxy, target, Duration.ofSeconds(60)).thenAccept(over -> System.out.println(over));

@@ -53,7 +53,7 @@ public final class HealthExample {
         System.out.println("all healthy: " + lb.health().isAllHealthy(proxy));
     }
 
-    /** Declares a target down during work on it. */
+    /** Forces a target down while maintenance work runs. */
     public static void maintain(LoadBalancer lb, String proxy, Endpoint target, Runnable work) {
         lb.health().force(proxy, target, false);
         try {
@@ -63,7 +63,7 @@ public final class HealthExample {
         }
     }
 
-    /** Checks a target now, with the same effect as a regular check. Then makes two checks without an effect. */
+    /** Checks a target now, which counts like a scheduled check. Then runs two checks that do not affect its health. */
     public static List<CheckResult> check(LoadBalancer lb, String proxy, Endpoint target) {
         Duration timeout = Duration.ofSeconds(2);
         return List.of(

@@ -21,9 +21,9 @@ public final class ProxiesExample {
     private ProxiesExample() {}
 
     /**
-     * @param vip an address that no proxy uses with this port
-     * @param one a target
-     * @param other another target
+     * @param vip an address on which no proxy listens on port 8080
+     * @param one the first target
+     * @param other the second target
      */
     public static void change(LoadBalancer lb, String interfaceName, IpAddress vip, Endpoint one, Endpoint other) {
         Listen listen = new Listen(List.of(interfaceName), 8080, Optional.of(vip), Set.of(Protocol.TCP));
@@ -47,7 +47,7 @@ public final class ProxiesExample {
                                 + ", " + target.reason().text()));
 
         lb.routes("api").remove(lan);
-        lb.interfaces().detach(List.of(interfaceName)); // until this call, the data path sees no packet there
+        lb.interfaces().detach(List.of(interfaceName)); // the data path sees no packets there until the next line
         lb.interfaces().attach(List.of(interfaceName));
         lb.proxies().remove("api");
     }

@@ -19,7 +19,7 @@ public final class SniExample {
         Group both = new Group(List.of(Target.of(one, 70), Target.of(other, 30)));
         SniRoutes routes = lb.sniRoutes(proxy);
         routes.add(new SniRoute("*.example.com", first, false));
-        routes.add(new SniRoute("api.example.com", first, false)); // wins over the wildcard
+        routes.add(new SniRoute("api.example.com", first, false)); // takes precedence over the wildcard
 
         routes.replaceTargets("*.example.com", both);
         routes.replace(new SniRoute("api.example.com", both, true)); // now with session persistence
@@ -27,6 +27,6 @@ public final class SniExample {
         lb.allSniRoutes()
                 .forEach((name, all) -> all.forEach(status ->
                         System.out.println(name + " routes " + status.route().hostname())));
-        routes.remove("API.example.com"); // case does not count
+        routes.remove("API.example.com"); // host names are case-insensitive
     }
 }

@@ -10,7 +10,7 @@ import io.weir.stats.FlowEvent;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Connections and their statistics. */
+/** Lists and ends connections, and reads their statistics. */
 public final class StatisticsExample {
 
     private StatisticsExample() {}

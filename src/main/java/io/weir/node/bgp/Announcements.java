@@ -11,8 +11,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The VIPs that a data path's node has given to BIRD. Each is a route in a table of the kernel by which nothing is routed, and BIRD learns
- * it from there. So announcements outlive the node's process as the data path does, and end with a reboot as it does. For one thread.
+ * The VIPs that BIRD should announce. Each VIP is a blackhole route in an otherwise unused kernel routing table, which
+ * BIRD imports. Like the data path, the routes therefore survive the node's process but not a reboot. Not thread-safe.
  */
 public final class Announcements {
 
@@ -21,9 +21,9 @@ public final class Announcements {
 
     private record Route(int table, IpAddress vip) {}
 
-    /** Reads what earlier processes have left. */
+    /** Reads the routes that earlier processes have left. */
     public Announcements(Path pinPath) {
-        // The metric marks the routes of this pin path, and must be positive.
+        // The route metric identifies the routes of this pin path. It must be positive.
         this.routes = new BlackholeRoutes((int) (PinLock.position(pinPath) >>> 1 | 1));
         routes.all().forEach(route -> present.add(new Route(route.table(), IpAddress.ofBytes(route.destination()))));
     }
@@ -32,7 +32,7 @@ public final class Announcements {
         return present.stream().map(Route::vip).sorted().distinct().toList();
     }
 
-    /** Announces these and no others. Routes that somebody else has removed are added again. */
+    /** Announces exactly these VIPs. Routes that another program has removed are added again. */
     void set(int table, List<IpAddress> vips) {
         Set<Route> wanted = vips.stream().map(vip -> new Route(table, vip)).collect(Collectors.toSet());
         for (Route route : wanted) {

@@ -28,16 +28,19 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Asks BIRD 2 or 3 by its control socket. Each line of an answer begins with a code or a blank, and the last with a code and a blank. */
+/**
+ * A client for the control socket of BIRD 2 or 3. Each line of a response starts with a four-digit code or a space. The
+ * last line starts with a code followed by a space.
+ */
 public final class Bird {
 
     private static final int TIMEOUT_SECONDS = 2;
     private static final Pattern LAST_LINE = Pattern.compile("\\d{4}( .*)?");
 
-    /** Before a protocol's line in the table. Its details follow, indented. */
+    /** Matches where a protocol's entry starts. The entry's further lines are indented. */
     private static final Pattern PROTOCOL = Pattern.compile("(?m)^(?=\\S)");
 
-    /** The start of a route to a single address. */
+    /** The address of a host route, at the start of a line. */
     private static final Pattern HOST_ROUTE = Pattern.compile("(?m)^([0-9.]+(?=/32 )|[0-9a-f:]+(?=/128 ))");
 
     private static final Pattern BFD_PROTOCOL = Pattern.compile("(?m)^(\\S+) +BFD +\\S+ +up ");
@@ -47,7 +50,7 @@ public final class Bird {
 
     private Bird() {}
 
-    /** These VIPs, with what BIRD says now. */
+    /** Combines the given VIPs with BIRD's current sessions. */
     public static BgpStatus status(Bgp settings, List<BgpStatus.Vip> vips) {
         try {
             return new BgpStatus(vips, sessions(settings.controlSocket()), Optional.empty());
@@ -56,7 +59,7 @@ public final class Bird {
         }
     }
 
-    /** @throws IOException with a message that says what to do */
+    /** @throws IOException if BIRD cannot be queried; the message includes advice */
     static List<Session> sessions(Path socket) throws IOException {
         return query(socket, bird -> {
             List<Session> sessions = new ArrayList<>();
@@ -72,10 +75,10 @@ public final class Bird {
     }
 
     /**
-     * The state of BFD in lower case, by the neighbour's address, with and without its zone. BGP does not show it: a session comes up and stays up
-     * with a router that has never answered BFD.
+     * Returns the BFD state of each neighbour in lower case, keyed by its address both with and without the zone. The
+     * BGP state does not reveal this: a BGP session stays up even if the router has never answered BFD.
      *
-     * @throws IOException with a message that says what to do
+     * @throws IOException if BIRD cannot be queried; the message includes advice
      */
     public static Map<String, String> bfdStates(Path socket) throws IOException {
         return query(socket, bird -> {
@@ -112,10 +115,10 @@ public final class Bird {
             done.thenRun(() -> abort(channel));
             channel.connect(UnixDomainSocketAddress.of(socket));
             BufferedReader lines = new BufferedReader(Channels.newReader(channel, StandardCharsets.UTF_8));
-            answer(lines);
+            readResponse(lines);
             return query.runOn(command -> {
                 channel.write(StandardCharsets.UTF_8.encode(command + "\n"));
-                return answer(lines);
+                return readResponse(lines);
             });
         } catch (IOException failed) {
             throw new IOException(advice(socket, failed), failed);
@@ -128,7 +131,7 @@ public final class Bird {
         try {
             channel.close();
         } catch (IOException closedAnyway) {
-            // The thread that waits for it reports the silence.
+            // The querying thread reports the timeout.
         }
     }
 
@@ -144,8 +147,8 @@ public final class Bird {
                 + "), and without it no VIP is announced: systemctl restart bird";
     }
 
-    /** The text of one answer, without its codes. */
-    private static String answer(BufferedReader lines) throws IOException {
+    /** Reads one response and strips the codes. */
+    private static String readResponse(BufferedReader lines) throws IOException {
         StringBuilder text = new StringBuilder();
         for (String line = lines.readLine(); line != null; line = lines.readLine()) {
             if (LAST_LINE.matcher(line).matches()) {
@@ -167,7 +170,9 @@ public final class Bird {
                 .toList();
     }
 
-    /** The sessions among all protocols, without their routes. */
+    /**
+     * Extracts the BGP sessions from the output of {@code show protocols all}. Their exported routes are left empty.
+     */
     static List<Session> parse(String protocols) {
         return Stream.of(PROTOCOL.split(protocols))
                 .flatMap(protocol -> field(protocol, "BGP state").stream()

@@ -1,3 +1,3 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Tells BIRD which VIPs to announce, and asks it for its sessions. */
+/** Passes the VIPs to BIRD for announcement, and queries the state of its BGP and BFD sessions. */
 package io.weir.node.bgp;

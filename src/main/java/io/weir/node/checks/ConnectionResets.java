@@ -30,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@code :on-unhealthy :reset}. Ends the TCP connections that this node carries to a target that has failed or was removed. Each node
- * does so for its own, and also for those that it takes over later.
+ * Implements {@code :on-unhealthy :reset}: resets this node's TCP connections to targets that have failed or were
+ * removed. This includes connections that the node takes over from a peer later.
  */
 public final class ConnectionResets {
     private static final Logger LOG = LoggerFactory.getLogger(ConnectionResets.class);
@@ -43,10 +43,15 @@ public final class ConnectionResets {
     private final DataPathCounts counts;
     private Snapshot seen = Snapshot.NONE;
 
-    /** The connections of each failed or removed target at the last look. The table is walked again only if there are more. */
-    private Map<Place, Long> walked = Map.of();
+    /**
+     * The connection count of each failed or removed target at the last check. The flow table is scanned again only if
+     * a count rises.
+     */
+    private Map<Place, Long> countsAtLastScan = Map.of();
 
-    /** The failed targets that still got new connections at the last look, because no other could. */
+    /**
+     * The failed targets that still received new connections at the last check, because no other target was available.
+     */
     private Set<Place> lastResorts = Set.of();
 
     public ConnectionResets(Engine engine, TrackedFlows flows, DataPathCounts counts) {
@@ -58,14 +63,14 @@ public final class ConnectionResets {
     /** Waits for the next snapshot, for a second at most, and resets the connections that are due. */
     public void awaitAndReset() throws InterruptedException {
         seen = engine.awaitAfter(seen.generation(), MAX_WAIT);
-        look(seen, engine.state());
+        resetFailed(seen, engine.state());
     }
 
-    private void look(Snapshot snapshot, State state) {
+    private void resetFailed(Snapshot snapshot, State state) {
         Map<Place, Boolean> serving = new HashMap<>();
         Set<Integer> resetting = new HashSet<>();
         Set<Integer> directReturn = new HashSet<>();
-        Set<Place> sound = new HashSet<>();
+        Set<Place> healthy = new HashSet<>();
         for (ProxyStatus status : snapshot.proxies()) {
             if (status.proxy().option(ProxyOption.ON_UNHEALTHY) == OnUnhealthy.RESET) {
                 resetting.add(status.number());
@@ -80,27 +85,30 @@ public final class ConnectionResets {
                             if (!state.adjustments()
                                     .getOrDefault(new ProxyTarget(status.proxy().name(), endpoint), Adjustment.NONE)
                                     .hasFailed()) {
-                                sound.add(place);
+                                healthy.add(place);
                             }
                         }));
             }
         }
         Map<Place, Long> out = resetting.isEmpty()
                 ? new HashMap<>()
-                : active(place -> resetting.contains(place.proxy()) && !sound.contains(place));
-        serving.keySet().stream().filter(place -> !sound.contains(place)).forEach(place -> out.putIfAbsent(place, 0L));
-        // While all targets have failed they still get new connections, which must work until another target can take
-        // them.
+                : active(place -> resetting.contains(place.proxy()) && !healthy.contains(place));
+        serving.keySet().stream()
+                .filter(place -> !healthy.contains(place))
+                .forEach(place -> out.putIfAbsent(place, 0L));
+        // If all targets have failed, they still get new connections. Do not reset those until another target is
+        // available.
         Set<Place> due = out.keySet().stream()
-                .filter(place -> !walked.containsKey(place)
-                        || (out.getOrDefault(place, 0L) > walked.getOrDefault(place, 0L) || lastResorts.contains(place))
+                .filter(place -> !countsAtLastScan.containsKey(place)
+                        || (out.getOrDefault(place, 0L) > countsAtLastScan.getOrDefault(place, 0L)
+                                        || lastResorts.contains(place))
                                 && !serving.getOrDefault(place, false))
                 .collect(Collectors.toSet());
         if (!due.isEmpty()) {
             reset(due, directReturn);
             out.putAll(active(due::contains));
         }
-        walked = out;
+        countsAtLastScan = out;
         lastResorts = out.keySet().stream()
                 .filter(place -> serving.getOrDefault(place, false))
                 .collect(Collectors.toSet());
@@ -116,7 +124,10 @@ public final class ConnectionResets {
         return active;
     }
 
-    /** @param directReturn the proxies in {@code :dsr}, whose servers may still be sending after the client's FIN has closed the flow */
+    /**
+     * @param directReturn the numbers of the proxies in {@code :dsr} mode, whose servers may still be sending after the
+     *     client's FIN has closed the flow
+     */
     private void reset(Set<Place> places, Set<Integer> directReturn) {
         List<Flow> ended = new ArrayList<>();
         flows.walk(tracked -> {

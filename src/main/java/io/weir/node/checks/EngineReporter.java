@@ -72,7 +72,7 @@ final class EngineReporter implements HealthProber.Sink {
             report(target, new Checked(Status.HEALTHY, ""));
         } else if (track.status() == Status.UNHEALTHY) {
             reportedUnhealthy.add(target);
-            // Without a failure of its own, this process has taken the status from the state file.
+            // If this process has seen no failure yet, the status comes from the state file.
             Checked restored =
                     new Checked(Status.UNHEALTHY, engine.state().checks().error(target));
             report(target, lastFailures.getOrDefault(target, restored));

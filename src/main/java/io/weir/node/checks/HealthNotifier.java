@@ -23,7 +23,9 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs a proxy's {@code :notify} when the health of one of its targets changes. The programs run one at a time, in the order of the changes. */
+/**
+ * Runs a proxy's {@code :notify} program when the health of one of its targets changes. The programs run one at a time.
+ */
 public final class HealthNotifier {
     private static final Logger LOG = LoggerFactory.getLogger(HealthNotifier.class);
 
@@ -34,45 +36,49 @@ public final class HealthNotifier {
     private final ProcessReaper reaper;
     private Snapshot seen = Snapshot.NONE;
 
-    /** The targets whose last notification said that they are unhealthy. */
+    /** The targets that were last reported as unhealthy. */
     private final Set<ProxyTarget> down = new HashSet<>();
 
     /**
-     * Call this when the first configuration is in force.
+     * Call this after the first configuration has been applied.
      *
-     * @param started when this process did, on the engine's clock; a target that has failed before is no news
+     * @param started the start time of this process on the engine's clock; earlier failures are not reported again
      */
     public HealthNotifier(Engine engine, long started, ProcessReaper reaper) {
         this.engine = engine;
         this.reaper = reaper;
-        engine.state().conditions().forced().forEach((target, isHealthy) -> known(target, !isHealthy));
+        engine.state().conditions().forced().forEach((target, isHealthy) -> markDownIf(target, !isHealthy));
         engine.state()
                 .conditions()
                 .health()
-                .forEach((target, health) ->
-                        known(target, health.status() == HealthTrack.Status.UNHEALTHY && health.since() < started));
+                .forEach((target, health) -> markDownIf(
+                        target, health.status() == HealthTrack.Status.UNHEALTHY && health.since() < started));
     }
 
-    private void known(ProxyTarget target, boolean isDown) {
+    private void markDownIf(ProxyTarget target, boolean isDown) {
         if (isDown) {
             down.add(target);
         }
     }
 
-    /** It follows the state and not the notices, so a slow program makes it skip changes, but never miss the last one. */
+    /**
+     * Waits for the next snapshot and runs the programs. It compares states instead of reading events, so a slow
+     * program can cause intermediate changes to be skipped, but never the latest one.
+     */
     public void notifyChanges() throws InterruptedException {
         seen = engine.awaitAfter(seen.generation(), MAX_WAIT);
         State state = engine.state();
         for (Snapshot.ProxyStatus status : seen.proxies()) {
             if (status.proxy().option(ProxyOption.NOTIFY).isPresent()) {
                 for (Endpoint endpoint : status.endpoints().toList()) {
-                    tell(status.proxy(), new ProxyTarget(status.proxy().name(), endpoint), state);
+                    notifyIfChanged(
+                            status.proxy(), new ProxyTarget(status.proxy().name(), endpoint), state);
                 }
             }
         }
     }
 
-    private void tell(Proxy proxy, ProxyTarget target, State state) throws InterruptedException {
+    private void notifyIfChanged(Proxy proxy, ProxyTarget target, State state) throws InterruptedException {
         Adjustment adjustment = state.adjustments().getOrDefault(target, Adjustment.NONE);
         boolean isDown = adjustment.hasFailed();
         if (adjustment.doubt() != UnhealthyOrigin.NONE || !(isDown ? down.add(target) : down.remove(target))) {
@@ -89,7 +95,7 @@ public final class HealthNotifier {
                     .filter(outcome -> !outcome.isSuccess())
                     .ifPresent(outcome -> LOG.warn("command {} for target {}: {}", name, target, outcome.text()));
         } catch (IOException unstarted) {
-            LOG.warn("command {} for target {} does not start: {}", name, target, unstarted.getMessage());
+            LOG.warn("command {} for target {} cannot be started: {}", name, target, unstarted.getMessage());
         }
     }
 }

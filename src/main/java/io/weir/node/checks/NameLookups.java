@@ -60,7 +60,7 @@ final class NameLookups implements AutoCloseable {
      * Resolves the names of the first configuration, and waits for the results.
      *
      * @param optionalHosts host names that may be unresolved at this start, although the configuration requires them
-     * @throws RefusedException if a required name has no address, neither from a server nor from the cache file
+     * @throws RefusedException if neither DNS nor the cache file has an address for a required name
      */
     void start(Desired desired, Set<String> optionalHosts) {
         watch.start().setRoom(AddressRoom.of(desired, Heap.LIMIT));
@@ -107,7 +107,7 @@ final class NameLookups implements AutoCloseable {
         }
     }
 
-    /** Resolves the names of these proxies' targets from now on, and keeps the addresses of their sources. */
+    /** Resolves the target names of these proxies from now on, and caches the addresses of their source routes. */
     void update(List<ProxyStatus> proxies, Settings settings) {
         watch.setRoom(AddressRoom.of(
                 new Desired(proxies.stream().map(ProxyStatus::proxy).toList(), settings), Heap.LIMIT));
@@ -156,7 +156,10 @@ final class NameLookups implements AutoCloseable {
         }
     }
 
-    /** Looks all names up again if this host's own files have changed. Call it every second or so. */
+    /**
+     * Resolves all names again if the local resolver files, such as /etc/hosts, have changed. Call it about once a
+     * second.
+     */
     void followFiles() {
         Object present = resolver.localVersion();
         if (!present.equals(localVersion)) {
@@ -165,7 +168,7 @@ final class NameLookups implements AutoCloseable {
         }
     }
 
-    /** All targets of these proxies that their host names have, or had and may have again. */
+    /** The targets for all current and former addresses of these proxies' host names. A former address may return. */
     Set<ProxyTarget> remembered(List<ProxyStatus> proxies) {
         Set<ProxyTarget> remembered = new HashSet<>();
         for (ProxyStatus status : proxies) {
@@ -180,7 +183,7 @@ final class NameLookups implements AutoCloseable {
         return remembered;
     }
 
-    /** The known addresses of a name. Looks it up if none are known. */
+    /** Returns the known addresses of a name, or resolves the name if none are known. */
     List<IpAddress> resolve(String host) {
         return watch.status(host)
                 .map(NameStatus::addresses)
@@ -198,7 +201,7 @@ final class NameLookups implements AutoCloseable {
         return found;
     }
 
-    /** Those of some host names that have no known address. Looks up the names that are not watched. */
+    /** Returns the given host names that have no address. Names without a known address are resolved first. */
     Set<String> unresolved(Set<String> hosts) {
         Map<String, CompletableFuture<NameResolver.Answer>> lookups = new HashMap<>();
         for (String host : hosts) {

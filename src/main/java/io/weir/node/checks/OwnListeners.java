@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Finds health checks that connect to a listener of this node. A packet from this host to its own VIP does not pass the
- * data path like a client's packet. So such a check reaches the host itself, or nothing.
+ * Finds health checks that connect to one of this node's own listeners. Packets from this host to its own VIP bypass
+ * the data path, so such a check reaches the host itself or nothing.
  */
 public final class OwnListeners {
 
@@ -32,7 +32,7 @@ public final class OwnListeners {
         }
     }
 
-    /** The warning about the check of a target; empty if there is none. */
+    /** Returns a warning if the target's check connects to a listener of this node. */
     Optional<String> warning(ProxyTarget target, Probe probe) {
         int port = probe.place().port();
         return proxies.getOrDefault(probe.place().address(), List.of()).stream()
@@ -41,7 +41,7 @@ public final class OwnListeners {
                 .findFirst()
                 .map(Proxy::name)
                 .map(proxy -> target + ": its checks go to " + probe.place() + ", where proxy " + proxy
-                        + " of this node listens: they do not pass the data path, and find this host itself, or nobody;"
+                        + " of this node listens: they bypass the data path and reach this host itself or nothing;"
                         + " set another target, another :port of its :health-check, or :type :none");
     }
 }

@@ -43,19 +43,19 @@ final class TargetChecks implements AutoCloseable {
     private final CheckLatencies latencies = new CheckLatencies();
     private final HealthProber prober;
 
-    /** The checks of all configured targets, whichever node makes them. */
+    /** The checks of all configured targets, including those that peers run. */
     private volatile Map<ProxyTarget, Probe> configured = Map.of();
 
-    /** Targets that are not configured now, but may come back with another answer of DNS. Guarded by this. */
+    /** Former addresses of host names, which a later DNS response may bring back. Guarded by this. */
     private Set<ProxyTarget> former = Set.of();
 
-    /** The targets that peers check instead of this node, with these peers. */
+    /** For each target that peers check instead of this node, the IDs of those peers. */
     private volatile Map<ProxyTarget, Set<NodeId>> checkedByPeers = Map.of();
 
-    /** The checks that this node makes. Guarded by this. */
+    /** The checks that this node runs. Guarded by this. */
     private Map<ProxyTarget, Probe> local = Map.of();
 
-    /** The failures that peers have reported, and whose checks have begun. Guarded by this. */
+    /** The failures reported by peers for which a local check has already been started. Guarded by this. */
     private Map<ProxyTarget, SharedFact.Health> reported = Map.of();
 
     /** Guarded by this. */
@@ -76,7 +76,7 @@ final class TargetChecks implements AutoCloseable {
     /**
      * Checks the targets of this snapshot from now on.
      *
-     * @param remembered those of host names, also of earlier answers, which keep their status
+     * @param remembered the targets for current and former addresses of host names; they keep their health status
      */
     synchronized void update(Snapshot snapshot, Settings settings, Set<ProxyTarget> remembered) {
         Map<ProxyTarget, Probe> probes = probes(snapshot.proxies(), settings);
@@ -93,10 +93,10 @@ final class TargetChecks implements AutoCloseable {
         checkReported(results);
     }
 
-    /** A target that is in several groups of a proxy is checked as the first of them says. */
+    /** If a target is in several groups of a proxy, the first group defines its check. */
     private static Map<ProxyTarget, Probe> probes(List<ProxyStatus> proxies, Settings settings) {
         Map<ProxyTarget, Probe> probes =
-                new LinkedHashMap<>(); // in order, so that a group gets its first results together
+                new LinkedHashMap<>(); // ordered, so that a group gets its first results together
         for (ProxyStatus proxy : proxies) {
             if (proxy.proxy().isChecked(settings)) {
                 proxy.allTargets()
@@ -113,13 +113,13 @@ final class TargetChecks implements AutoCloseable {
         return probes;
     }
 
-    /** A target that is new, or that any node sees fail, is checked here even if it is the share of peers. */
+    /** This node also checks a target that is assigned to peers, if the target is new or any node sees it fail. */
     private void updateLocal(Map<ProxyTarget, Probe> probes, Set<ProxyTarget> absent, CheckResults results) {
         Map<ProxyTarget, Probe> remaining = new LinkedHashMap<>(probes);
         checkedByPeers.keySet().stream().filter(results::isUndisputed).forEach(remaining::remove);
         if (!remaining.equals(local) || !absent.equals(former)) {
             local = remaining;
-            prober.setTargets(remaining, absent, results::status); // reports nothing more about the others
+            prober.setTargets(remaining, absent, results::status); // stops reports about all other targets
         }
     }
 
@@ -144,8 +144,8 @@ final class TargetChecks implements AutoCloseable {
     }
 
     /**
-     * Reports the status of targets again that the engine has forgotten. This happens when a target leaves the
-     * configuration and returns before the next update.
+     * Reports a target's status again if the engine has forgotten it. This happens when a target is removed and added
+     * back between two updates.
      */
     private void reportForgotten(CheckResults results) {
         prober.reportAgain(local.keySet().stream()
@@ -153,7 +153,7 @@ final class TargetChecks implements AutoCloseable {
                 .collect(Collectors.toSet()));
     }
 
-    /** Checks at once the targets that a peer has newly seen fail. */
+    /** Immediately checks the targets for which a peer has reported a new failure. */
     private void checkReported(CheckResults results) {
         Map<ProxyTarget, SharedFact.Health> failures = results.awaitingCheck();
         Set<ProxyTarget> fresh = new HashSet<>(failures.keySet());
@@ -193,7 +193,7 @@ final class TargetChecks implements AutoCloseable {
         return prober.checkNow(target).or(() -> checkOnce(target));
     }
 
-    /** Checks a target that peers check. The result does not change its status. */
+    /** Runs a single check of a target that peers check. The result does not change the target's status. */
     private Optional<CompletionStage<CheckResult>> checkOnce(ProxyTarget target) {
         return Optional.ofNullable(configured.get(target))
                 .map(probe -> checks.start(probe).minimalCompletionStage());

@@ -33,8 +33,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The health checks and name lookups of a node. A thread follows the engine's snapshots, so that both always match the
- * configured targets.
+ * The health checks and name lookups of a node. A background task keeps both in line with the engine's configured
+ * targets.
  */
 public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
 
@@ -65,9 +65,9 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     }
 
     /**
-     * Resolves the names of the first configuration, then follows the engine's configuration.
+     * Resolves the names of the first configuration, then tracks the engine's configuration.
      *
-     * @throws RefusedException if a name has no address, neither from a server nor from the cache file
+     * @throws RefusedException if neither DNS nor the cache file has an address for a required name
      */
     public TargetProbes start(Desired desired) {
         return start(desired, Set.of());
@@ -104,11 +104,11 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
             checks.update(snapshot, snapshot.settings().get(), names.remembered(snapshot.proxies()));
             updatedFor = results;
         } catch (RuntimeException broken) {
-            LOG.error("checks and names stay as they were", broken);
+            LOG.error("cannot update the health checks and name lookups; the previous ones continue", broken);
         }
     }
 
-    /** What a starting node still waits for; empty for good once each of its targets has had its first check. */
+    /** Returns a reason while a starting node waits for its first check results. Once empty, it stays empty. */
     public Optional<String> firstChecks() {
         if (hasFirstResults) {
             return Optional.empty();
@@ -121,7 +121,10 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         return hasFirstResults ? Optional.empty() : Optional.of("the first health checks have no results yet");
     }
 
-    /** Waits until {@link #firstChecks} is empty, for a minute at most, so that silent targets never make a start fail. */
+    /**
+     * Waits until {@link #firstChecks} is empty, but at most a minute, so that unresponsive targets cannot block a
+     * start.
+     */
     public void awaitFirstChecks() {
         try {
             long deadline = engine.now() + Duration.ofMinutes(1).toMillis();
@@ -134,12 +137,15 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         }
     }
 
-    /** Passes the configured checks to the cluster, now and after each change. Peers may then make some of them. */
+    /** Passes the configured checks to the cluster, now and after each change, so that peers can run some of them. */
     public void shareChecks(Consumer<Map<ProxyTarget, HealthCheck>> listener) {
         checks.listen(listener);
     }
 
-    /** This node checks a target at once when its peers stop doing so. The status of a target that they take over stays. */
+    /**
+     * When peers stop checking a target, this node checks it immediately. A target that peers take over keeps its
+     * status.
+     */
     @Override
     public void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {
         checks.setCheckedByPeers(targets);
@@ -155,7 +161,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     @Override
     public Map<ProxyTarget, HealthProber.Standing> standings() {
         if (engine.state().checks() != updatedFor) {
-            update(); // a target that was added a moment ago must not look like one without checks
+            update(); // a target that was just added must not appear unchecked
         }
         return checks.standings();
     }
@@ -167,10 +173,9 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
 
     @Override
     public Optional<CompletionStage<CheckResult>> checkNow(ProxyTarget target) {
-        return askTwice(() -> checks.checkNow(target));
+        return retryAfterUpdate(() -> checks.checkNow(target));
     }
 
-    /** How long checks took. */
     public CheckLatencies latencies() {
         return checks.latencies();
     }
@@ -180,7 +185,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         return names.resolve(host);
     }
 
-    /** Those of some host names that have no known address. Looks up the names that no target has. */
+    /** Returns the given host names that have no address. Names without a known address are resolved first. */
     public Set<String> unresolved(Set<String> hosts) {
         return names.unresolved(hosts);
     }
@@ -197,7 +202,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
 
     @Override
     public Optional<CompletionStage<NameStatus>> resolveNow(String host) {
-        return askTwice(() -> names.resolveNow(host));
+        return retryAfterUpdate(() -> names.resolveNow(host));
     }
 
     @Override
@@ -205,11 +210,11 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         return names.subscribe(capacity);
     }
 
-    /** Updates and asks again if there is no answer: the target may have been configured a moment ago. */
-    private <T> Optional<T> askTwice(Supplier<Optional<T>> question) {
-        return question.get().or(() -> {
+    /** Retries an empty query after an update, because the target may have been configured a moment ago. */
+    private <T> Optional<T> retryAfterUpdate(Supplier<Optional<T>> query) {
+        return query.get().or(() -> {
             update();
-            return question.get();
+            return query.get();
         });
     }
 

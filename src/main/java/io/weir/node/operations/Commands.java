@@ -10,26 +10,27 @@ import java.util.OptionalLong;
 import java.util.concurrent.ExecutionException;
 
 /**
- * Sends commands to the engine and waits for the answers.
+ * Sends commands to the engine and waits for their results.
  *
- * @param store returns when the engine's state is on the disk
+ * @param store writes the engine's state to disk, and returns when that is done
  */
 record Commands(Engine engine, Runnable store) {
 
-    /** For a decision that must outlive the process from the moment at which its caller is answered. */
-    Snapshot decide(Event.Command command) {
-        Snapshot done = carryOut(command);
+    /** Executes a command and stores the state before it returns, so that the change survives a crash. */
+    Snapshot executeAndStore(Event.Command command) {
+        Snapshot done = execute(command);
         store.run();
         return done;
     }
 
-    /** @return the first snapshot after the data path has the change */
-    Snapshot carryOut(Event.Command command) {
+    /** Executes a command, and returns the first snapshot in which the data path has the change. */
+    Snapshot execute(Event.Command command) {
         try {
             return engine.submit(command).get();
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
-            throw new InterruptedWaitException("interrupted before the data path had the change", interrupted);
+            throw new InterruptedWaitException(
+                    "interrupted while waiting for the data path to apply the change", interrupted);
         } catch (ExecutionException failed) {
             if (failed.getCause() instanceof RuntimeException cause) {
                 throw cause;

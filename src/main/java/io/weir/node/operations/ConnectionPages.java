@@ -19,20 +19,19 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Sorted pages of the flow table, which has no order. A walk for each page would make the time of a list grow with the
- * square of its length. So a caller who asks for a second page gets a listing: one walk sorts the positions of the
- * connections that follow, and each page looks its connections up as they are then. Without a listing, any cursor still
- * works, at the price of a walk.
+ * Sorted pages of the unordered flow table. Scanning the table for every page would take quadratic time. So a request
+ * for a second page creates a {@link Listing}: one scan sorts the cursors of the remaining connections, and each page
+ * then looks up the current state of its connections. A cursor without a listing still works, but costs a scan.
  */
 final class ConnectionPages {
 
-    /** Positions that a listing's first walk keeps, in 41 MB. Its further walks keep four times as many. */
+    /** The number of cursors that a listing's first scan keeps (41 MB). Later scans keep four times as many. */
     private static final int READ_AHEAD = 1 << 20;
 
-    private static final int FURTHER = 4;
+    private static final int GROWTH_FACTOR = 4;
 
-    /** Listings that wait for their next page. One more drops the one that has waited longest. */
-    private static final int LISTINGS = 4;
+    /** The maximum number of cached listings. Beyond it, the listing that has been idle longest is dropped. */
+    private static final int MAX_LISTINGS = 4;
 
     private static final Duration IDLE = Duration.ofSeconds(30);
 
@@ -48,7 +47,7 @@ final class ConnectionPages {
         this(flows, names, READ_AHEAD, CompletableFuture.delayedExecutor(IDLE.toSeconds(), TimeUnit.SECONDS));
     }
 
-    /** @param whenIdle runs a task when a listing has waited long enough */
+    /** @param whenIdle runs a task after the idle timeout of a listing */
     ConnectionPages(TrackedFlows flows, IndexLookup names, int readAhead, Executor whenIdle) {
         this.flows = flows;
         this.names = names;
@@ -57,7 +56,7 @@ final class ConnectionPages {
     }
 
     Page page(ConnectionFilter filter, Optional<Cursor> after, int limit) {
-        // Most callers want one page, so the first one reads no further ahead than it must.
+        // Most callers want only one page, so the first page reads ahead as little as possible.
         Listing listing = after.map(at -> take(filter, at).orElseGet(() -> new Listing(filter, after, readAhead)))
                 .orElseGet(() -> new Listing(filter, after, (int) Math.min(2 * (limit + 1L), readAhead)));
         boolean kept = false;
@@ -67,7 +66,7 @@ final class ConnectionPages {
                 keep(new Waiting(filter, page.next().get(), listing));
                 kept = true;
             } else {
-                // A listing that waits there is older than this list, and may lack some of its connections.
+                // A listing cached at the next cursor is older than this request, and may lack newer connections.
                 page.next().flatMap(next -> take(filter, next)).ifPresent(Listing::close);
             }
             return page;
@@ -80,36 +79,37 @@ final class ConnectionPages {
 
     private synchronized Optional<Listing> take(ConnectionFilter filter, Cursor after) {
         Optional<Waiting> found = waiting.stream()
-                .filter(one -> one.after().equals(after) && one.filter().equals(filter))
+                .filter(cached ->
+                        cached.after().equals(after) && cached.filter().equals(filter))
                 .findFirst();
         found.ifPresent(waiting::remove);
         return found.map(Waiting::listing);
     }
 
-    private synchronized void keep(Waiting one) {
-        waiting.add(one);
-        if (waiting.size() > LISTINGS) {
+    private synchronized void keep(Waiting cached) {
+        waiting.add(cached);
+        if (waiting.size() > MAX_LISTINGS) {
             drop(waiting.getFirst());
         }
-        whenIdle.execute(() -> drop(one));
+        whenIdle.execute(() -> drop(cached));
     }
 
-    private synchronized void drop(Waiting one) {
-        if (waiting.remove(one)) {
-            one.listing().close();
+    private synchronized void drop(Waiting cached) {
+        if (waiting.remove(cached)) {
+            cached.listing().close();
         }
     }
 
-    /** The connections of one filter, from a position on. */
+    /** Iterates over the connections that match a filter, starting after a cursor. */
     private final class Listing {
         private final ConnectionFilter filter;
         private int capacity;
         private Optional<SortedCursors> ahead = Optional.empty();
 
-        /** The last position that was looked up. */
+        /** The last cursor that was looked up. */
         private Optional<Cursor> reached;
 
-        /** The position beyond the last page, which showed that there is a next one. */
+        /** The first cursor after the previous page. It was read to find out whether a next page exists. */
         private final List<Cursor> beyond = new ArrayList<>();
 
         Listing(ConnectionFilter filter, Optional<Cursor> after, int capacity) {
@@ -128,7 +128,7 @@ final class ConnectionPages {
                 }
                 for (TrackedFlow tracked : flows.find(positions)) {
                     Optional<Entry> entry = shown(tracked);
-                    if (entry.isPresent()) { // no lambda: without the second compiler, making one that captures calls
+                    if (entry.isPresent()) { // not a lambda: capturing lambdas are slow without the C2 compiler
                         // into the JVM
                         found.add(entry.get());
                         sources.add(tracked.source());
@@ -140,7 +140,7 @@ final class ConnectionPages {
             return Page.of(found, sources, Optional.of(Cursor.of(found.getLast().flow())));
         }
 
-        /** Up to so many of the next positions; none at the end of the list. */
+        /** Returns up to {@code wanted} further cursors; none at the end of the list. */
         private List<Cursor> positions(long wanted) {
             List<Cursor> positions = new ArrayList<>(beyond);
             beyond.clear();
@@ -148,7 +148,7 @@ final class ConnectionPages {
                     ahead.filter(kept -> !kept.isEmpty() || kept.isComplete()).orElseGet(this::walk);
             while (positions.size() < wanted && !sorted.isEmpty()) {
                 Optional<Cursor> position = Optional.of(sorted.take());
-                // A walk may see a flow twice. A record's equals is slow without the second compiler.
+                // A scan may return a flow twice. Uses compareTo because a record's equals is slow without C2.
                 if (reached.isEmpty() || position.get().compareTo(reached.get()) != 0) {
                     positions.add(position.get());
                 }
@@ -161,7 +161,7 @@ final class ConnectionPages {
             close();
             SortedCursors sorted = new SortedCursors(capacity);
             ahead = Optional.of(sorted);
-            capacity = FURTHER * readAhead;
+            capacity = GROWTH_FACTOR * readAhead;
             flows.walk(tracked -> {
                 Cursor position = Cursor.of(tracked.flow());
                 if ((reached.isEmpty() || position.compareTo(reached.get()) > 0)

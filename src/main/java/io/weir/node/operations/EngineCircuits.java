@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Circuit breakers, from the engine's snapshots. */
+/** Implements {@link Circuits} with the engine's snapshots and commands. */
 record EngineCircuits(Engine engine, Commands commands) implements Circuits {
 
     @Override
@@ -53,17 +53,17 @@ record EngineCircuits(Engine engine, Commands commands) implements Circuits {
 
     @Override
     public void open(Optional<String> proxy, Endpoint target) {
-        commands.decide(new Event.ForceCircuit(proxy, target, CircuitAction.OPEN));
+        commands.executeAndStore(new Event.ForceCircuit(proxy, target, CircuitAction.OPEN));
     }
 
     @Override
     public void close(Optional<String> proxy, Endpoint target) {
-        commands.decide(new Event.ForceCircuit(proxy, target, CircuitAction.CLOSE));
+        commands.executeAndStore(new Event.ForceCircuit(proxy, target, CircuitAction.CLOSE));
     }
 
     @Override
     public void reset(Optional<String> proxy, Endpoint target) {
-        commands.decide(new Event.ForceCircuit(proxy, target, CircuitAction.RESET));
+        commands.executeAndStore(new Event.ForceCircuit(proxy, target, CircuitAction.RESET));
     }
 
     @Override

@@ -23,37 +23,38 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 
-/** Drains, from the engine's snapshots. A waiting caller checks each new snapshot. */
+/** Implements {@link Drains} with the engine's snapshots and commands. */
 record EngineDrains(Engine engine, Commands commands) implements Drains {
 
-    private static final Duration LOOK = Duration.ofSeconds(1);
+    private static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
     @Override
     public CompletionStage<List<DrainReport>> start(
             Optional<String> proxy, Endpoint target, Optional<Duration> timeout) {
-        Snapshot begun = commands.decide(new Event.StartDrain(proxy, target, timeout.map(EngineDrains::aboveZero)));
+        Snapshot begun =
+                commands.executeAndStore(new Event.StartDrain(proxy, target, timeout.map(EngineDrains::aboveZero)));
         Map<ProxyTarget, DrainStatus> drains = new HashMap<>();
         of(target, begun)
                 .filter(status ->
                         proxy.isEmpty() || proxy.get().equals(status.target().proxy()))
                 .forEach(status -> drains.put(status.target(), status));
         CompletableFuture<List<DrainReport>> ended = new CompletableFuture<>();
-        Thread.ofVirtual().name("drain of " + target).start(() -> follow(drains, begun, ended));
+        Thread.ofVirtual().name("drain of " + target).start(() -> awaitEnd(drains, begun, ended));
         return ended.minimalCompletionStage();
     }
 
-    /** A drain without a timeout is a failover's. */
+    /** A zero timeout is reserved for the drain of a target that a backup has replaced. */
     private static Duration aboveZero(Duration timeout) {
         return timeout.toMillis() < 1 ? Duration.ofMillis(1) : timeout;
     }
 
-    private void follow(
+    private void awaitEnd(
             Map<ProxyTarget, DrainStatus> drains, Snapshot begun, CompletableFuture<List<DrainReport>> ended) {
         Snapshot snapshot = begun;
         try {
             while (true) {
                 Conditions conditions = snapshot.conditions();
-                drains.replaceAll((target, last) -> now(last, conditions));
+                drains.replaceAll((target, last) -> current(last, conditions));
                 if (drains.values().stream().noneMatch(EngineDrains::isUnderWay)) {
                     ended.complete(reports(drains.values().stream()));
                     return;
@@ -61,15 +62,17 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
                 if (engine.isClosed()) {
                     throw new RefusedException(Reason.CLOSED, "the load balancer was closed during the drain");
                 }
-                snapshot = engine.awaitAfter(snapshot.generation(), LOOK);
+                snapshot = engine.awaitAfter(snapshot.generation(), MAX_WAIT);
             }
         } catch (InterruptedException | RuntimeException failed) {
             ended.completeExceptionally(failed);
         }
     }
 
-    /** A drain that the engine no longer has counts as cancelled: its target was removed or drained again. */
-    private DrainStatus now(DrainStatus last, Conditions conditions) {
+    /**
+     * Returns the current status of a drain. If its target was removed or drained again, the drain counts as cancelled.
+     */
+    private DrainStatus current(DrainStatus last, Conditions conditions) {
         if (!isUnderWay(last)) {
             return last;
         }
@@ -80,8 +83,8 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
     }
 
     @Override
-    public List<DrainReport> await(Endpoint target, Duration patience) {
-        long deadline = System.nanoTime() + patience.toNanos();
+    public List<DrainReport> await(Endpoint target, Duration timeout) {
+        long deadline = System.nanoTime() + timeout.toNanos();
         Snapshot snapshot = engine.snapshot();
         try {
             while (of(target, snapshot).anyMatch(EngineDrains::isUnderWay) && !engine.isClosed()) {
@@ -89,18 +92,18 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
                 if (left.isNegative()) {
                     break;
                 }
-                snapshot = engine.awaitAfter(snapshot.generation(), left.compareTo(LOOK) < 0 ? left : LOOK);
+                snapshot = engine.awaitAfter(snapshot.generation(), left.compareTo(MAX_WAIT) < 0 ? left : MAX_WAIT);
             }
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
-            throw new InterruptedWaitException("interrupted before the drain was over", interrupted);
+            throw new InterruptedWaitException("interrupted while waiting for the drain to end", interrupted);
         }
         return reports(of(target, snapshot));
     }
 
     @Override
     public void undrain(Optional<String> proxy, Endpoint target) {
-        commands.decide(new Event.Undrain(proxy, target));
+        commands.executeAndStore(new Event.Undrain(proxy, target));
     }
 
     @Override

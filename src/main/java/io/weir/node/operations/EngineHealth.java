@@ -25,7 +25,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Health of targets, from the engine's snapshots and the checks. */
+/** Implements {@link Health} with the engine's snapshots and the node's health checks. */
 record EngineHealth(Engine engine, Commands commands, Probes probes) implements Health {
 
     @Override
@@ -76,12 +76,12 @@ record EngineHealth(Engine engine, Commands commands, Probes probes) implements 
 
     @Override
     public void force(String proxy, Endpoint target, boolean healthy) {
-        commands.decide(new Event.ForceHealth(proxy, target, Optional.of(healthy)));
+        commands.executeAndStore(new Event.ForceHealth(proxy, target, Optional.of(healthy)));
     }
 
     @Override
     public void release(String proxy, Endpoint target) {
-        commands.decide(new Event.ForceHealth(proxy, target, Optional.empty()));
+        commands.executeAndStore(new Event.ForceHealth(proxy, target, Optional.empty()));
     }
 
     @Override

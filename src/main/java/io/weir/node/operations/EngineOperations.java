@@ -41,14 +41,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The Java API: each call becomes a command of the engine, and waits for its answer. */
+/** Implements the Java API on the local engine: each change becomes a command, and the call waits for its result. */
 public class EngineOperations implements Operations {
 
     private final Engine engine;
     private final Probes probes;
     private final Commands commands;
 
-    /** @param store returns when the engine's state is on the disk */
+    /** @param store writes the engine's state to disk, and returns when that is done */
     public EngineOperations(Engine engine, Probes probes, Runnable store) {
         this.engine = engine;
         this.probes = probes;
@@ -60,15 +60,18 @@ public class EngineOperations implements Operations {
     }
 
     /**
-     * What {@link #replace} would make of a configuration. Nothing changes.
+     * Returns the configuration that {@link #replace} would produce, without changing anything.
      *
-     * @throws RefusedException if it contradicts the present state
+     * @throws RefusedException if the configuration conflicts with the current state
      */
     public Desired trial(Desired desired) {
         return outcome(resolve(desired.proxies().stream().flatMap(Proxy::hosts)), new Event.Replace(desired));
     }
 
-    /** Changes one weight in one step, so that a concurrent change of the same group is not undone. See {@link Event.SetWeight}. */
+    /**
+     * Changes one weight atomically, so that a concurrent change of the same group is not lost. See {@link
+     * Event.SetWeight}.
+     */
     public void setWeight(String proxy, Optional<Source> source, Optional<String> hostname, String target, int weight) {
         change(Stream.empty(), new Event.SetWeight(proxy, source, hostname, target, weight));
     }
@@ -78,7 +81,7 @@ public class EngineOperations implements Operations {
         engine.tell(withoutAddresses(hosts));
     }
 
-    /** As {@link #trial(Desired)} after {@link #allowUnresolved} for all its names. Makes no DNS lookup. */
+    /** Like {@link #trial(Desired)}, but makes no DNS lookup and accepts host names without an address. */
     public Desired trialWithoutDns(Desired desired) {
         return outcome(
                 withoutAddresses(
@@ -103,7 +106,7 @@ public class EngineOperations implements Operations {
      * @param names the addresses of the command's host names, which have been sent to the engine
      */
     protected void submit(Event.NamesResolved names, Event.Command command) {
-        commands.carryOut(command);
+        commands.execute(command);
     }
 
     /** Returns the configuration that a command would produce, without changing anything. */
@@ -116,13 +119,13 @@ public class EngineOperations implements Operations {
     @Override
     public void apply(Desired desired) {
         resolve(desired.proxies().stream().flatMap(Proxy::hosts));
-        commands.carryOut(new Event.Apply(desired));
+        commands.execute(new Event.Apply(desired));
     }
 
     @Override
     public void replace(Desired desired) {
         resolve(desired.proxies().stream().flatMap(Proxy::hosts));
-        commands.carryOut(new Event.Replace(desired));
+        commands.execute(new Event.Replace(desired));
     }
 
     @Override
@@ -172,12 +175,12 @@ public class EngineOperations implements Operations {
 
     @Override
     public void enableStatistics(boolean enabled) {
-        commands.carryOut(new Event.EnableStatistics(enabled));
+        commands.execute(new Event.EnableStatistics(enabled));
     }
 
     @Override
     public void rebalance() {
-        // The data path compares the present connections for each new one.
+        // Nothing to do: the data path compares the current connection counts for each new connection.
     }
 
     @Override
@@ -356,12 +359,12 @@ public class EngineOperations implements Operations {
 
         @Override
         public void attach(List<String> names) {
-            commands.decide(new Event.AttachInterfaces(names));
+            commands.executeAndStore(new Event.AttachInterfaces(names));
         }
 
         @Override
         public void detach(List<String> names) {
-            commands.decide(new Event.DetachInterfaces(names));
+            commands.executeAndStore(new Event.DetachInterfaces(names));
         }
 
         @Override

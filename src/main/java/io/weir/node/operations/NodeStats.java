@@ -29,9 +29,9 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * Statistics of connections, from the data path's counters and events.
+ * Connection statistics, from the data path's counters and events.
  *
- * @param operations switches statistics on and off
+ * @param operations used to read the status and to enable statistics
  * @param table the connections in the flow table
  */
 public record NodeStats(Operations operations, FlowStatistics statistics, Connections table, DataPathCounts counts)
@@ -64,7 +64,7 @@ public record NodeStats(Operations operations, FlowStatistics statistics, Connec
         return trafficByProxy(operations::status, counts);
     }
 
-    /** The data path's counts under the names of proxies and targets, as {@link Stats#trafficByProxy} has them. */
+    /** Implements {@link Stats#trafficByProxy}: maps the data path's indexes to the names of proxies and targets. */
     public static Map<ProxyTarget, Traffic> trafficByProxy(Supplier<Snapshot> snapshots, DataPathCounts counts) {
         Snapshot snapshot = snapshots.get();
         Map<Place, Traffic> counted = counts.trafficByProxy(snapshot.targets().keySet());
@@ -90,7 +90,7 @@ public record NodeStats(Operations operations, FlowStatistics statistics, Connec
         return hellos(operations.status(), counts);
     }
 
-    /** The data path's counts under the names of the proxies, as {@link Stats#hellos} has them. */
+    /** Implements {@link Stats#hellos}: maps the data path's indexes to the names of proxies. */
     public static Map<String, Map<HelloOutcome, Long>> hellos(Snapshot snapshot, DataPathCounts counts) {
         Map<Integer, Map<HelloOutcome, Long>> counted = counts.hellos();
         Map<String, Map<HelloOutcome, Long>> named = new LinkedHashMap<>();

@@ -15,11 +15,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
-/** Port: health checks and host names. The defaults are those of a node without checks. */
+/** The health checks and name lookups that the Java API reads. The default methods describe a node without checks. */
 @FunctionalInterface
 public interface Probes {
 
-    /** Resolves a host name; may wait for a DNS server. Empty: no address is known. */
+    /** Resolves a host name, and may block on DNS. Returns an empty list if no address is known. */
     List<IpAddress> resolve(String host);
 
     /** The results of all checked targets. */
@@ -27,7 +27,7 @@ public interface Probes {
         return Map.of();
     }
 
-    /** Other nodes that check a target instead of this one. */
+    /** The peers that check a target instead of this node. */
     default Set<NodeId> checkedBy(ProxyTarget target) {
         return Set.of();
     }
@@ -37,12 +37,12 @@ public interface Probes {
         return Optional.empty();
     }
 
-    /** All names of targets, in order. */
+    /** The status of each target host name, sorted by name. */
     default Collection<NameStatus> names() {
         return List.of();
     }
 
-    /** Resolves a name now. Empty if no target has it. */
+    /** Resolves a name now. Empty if no target uses the name. */
     default Optional<CompletionStage<NameStatus>> resolveNow(String host) {
         return Optional.empty();
     }

@@ -6,7 +6,7 @@ import io.weir.stats.IndexLookup;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Finds proxies and targets by the numbers in the latest snapshot of the engine. */
+/** Maps the data path's indexes to proxies and targets, using the engine's latest snapshot. */
 public record SnapshotLookup(Supplier<Snapshot> snapshot) implements IndexLookup {
 
     @Override

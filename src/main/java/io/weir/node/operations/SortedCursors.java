@@ -13,15 +13,15 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 
 /**
- * Sorts cursors outside the Java heap, by merging short runs that are sorted on it. First add, then take. It keeps all
- * that fit its capacity, and else the smallest, at least half as many. For one thread at a time.
+ * An off-heap merge sort of cursors: short runs are sorted on the heap and then stored outside it. Add all cursors
+ * before taking any. When the capacity is exceeded, the larger half is dropped. Not thread-safe.
  */
 final class SortedCursors implements AutoCloseable {
 
-    /** A run's objects fit a processor's own cache. */
+    /** The length of a run, chosen so that its objects fit in a CPU core's cache. */
     private static final int RUN = 2048;
 
-    /** Two ends, each of family, address and port, and the protocol. */
+    /** The size of an encoded cursor: family, address and port of client and VIP, and the protocol. */
     private static final int BYTES = 2 * (1 + 16 + 2) + 1;
 
     private static final IpAddress.Family[] FAMILIES = IpAddress.Family.values();
@@ -33,10 +33,10 @@ final class SortedCursors implements AutoCloseable {
     private Queue<Run> runs = new PriorityQueue<>();
     private int size;
 
-    /** The largest cursor that is kept, once some were dropped. */
+    /** The largest cursor that was kept when the larger half was last dropped; empty if nothing was dropped. */
     private Optional<Cursor> bound = Optional.empty();
 
-    /** The smallest cursor that is left of a run, and the bytes of the others. */
+    /** A sorted run: its smallest remaining cursor, and the other cursors in encoded form. */
     private record Run(Cursor head, ByteBuffer rest) implements Comparable<Run> {
         @Override
         public int compareTo(Run other) {
@@ -44,12 +44,12 @@ final class SortedCursors implements AutoCloseable {
         }
     }
 
-    /** @param capacity at least 2 */
+    /** @param capacity the maximum number of cursors; at least 2 */
     SortedCursors(int capacity) {
         this.capacity = capacity;
     }
 
-    /** False if {@link #add} would drop it. */
+    /** False if {@link #add} would drop the cursor. */
     boolean mayKeep(Cursor cursor) {
         return bound.isEmpty() || cursor.compareTo(bound.get()) < 0;
     }
@@ -103,12 +103,12 @@ final class SortedCursors implements AutoCloseable {
         return size == 0;
     }
 
-    /** Whether none was dropped. */
+    /** Whether no cursor was dropped. */
     boolean isComplete() {
         return bound.isEmpty();
     }
 
-    /** Removes the smallest cursor. */
+    /** Removes and returns the smallest cursor. */
     Cursor take() {
         endRun();
         size--;

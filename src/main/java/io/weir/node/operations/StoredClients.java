@@ -17,7 +17,9 @@ import java.util.Map;
 import java.util.function.Supplier;
 import java.util.logging.Filter;
 
-/** Lists and clears the table of stored persistence. Entries of groups that no proxy has any more are left to expire. */
+/**
+ * Lists and clears the table of stored persistence. Entries of groups that no proxy uses any more are left to expire.
+ */
 public record StoredClients(PersistenceTable table, Supplier<Snapshot> snapshot) implements Persistence {
     @Override
     public List<Entry> list(Filter filter) {
@@ -56,7 +58,7 @@ public record StoredClients(PersistenceTable table, Supplier<Snapshot> snapshot)
         return selected;
     }
 
-    /** The names of the wanted groups, by their numbers. */
+    /** The names of the persistence groups that match the filter, by group number. */
     private Map<Integer, String> groups(Filter filter) {
         List<Snapshot.ProxyStatus> proxies = filter.proxy()
                 .map(name -> List.of(snapshot.get().proxy(name).orElseThrow(() -> RefusedException.unknownProxy(name))))

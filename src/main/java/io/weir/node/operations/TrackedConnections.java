@@ -17,12 +17,12 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 
 /**
- * The connections in the flow table. Silent flows that are not open are neither shown nor counted, but they end
- * with the others.
+ * The connections in the flow table. Flows marked as silent are neither listed nor counted, but {@link #end} ends them
+ * too.
  */
 public final class TrackedConnections implements Connections {
 
-    /** Flows ended at a time. */
+    /** The number of flows that are ended in one call to the data path. */
     private static final int BATCH = 1024;
 
     private final TrackedFlows flows;
@@ -38,7 +38,7 @@ public final class TrackedConnections implements Connections {
     @Override
     public Page list(ConnectionFilter filter, Optional<Cursor> after, int limit) {
         if (limit < 1) {
-            throw new IllegalArgumentException("a page of " + limit + " connections: ask for 1 or more");
+            throw new IllegalArgumentException("the page size is " + limit + ", but must be 1 or more");
         }
         return pages.page(filter, after, limit);
     }

@@ -28,10 +28,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
-/** The API's view of the cluster and its operations, on top of {@link ClusterService}. */
+/** Implements {@link Cluster} on top of {@link ClusterService}. */
 public record ClusterControl(ClusterService service, Engine engine, DataPathCounts counts) implements Cluster {
 
-    private static final long LOOK_MILLIS = 20;
+    private static final long POLL_MILLIS = 20;
 
     @Override
     public ClusterStatus status() {
@@ -79,7 +79,9 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
         return new FactStatus(shared.undrawn(), shared.counts());
     }
 
-    /** Promoted flows. The data path counts each as a forwarded packet with this reason. */
+    /**
+     * The number of flows taken over from peers. The data path counts each as one packet with the reason "promoted".
+     */
     private long promoted() {
         return counts.verdicts().stream()
                 .filter(verdict -> verdict.reason().equals("promoted"))
@@ -97,8 +99,8 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
         Set<NodeId> peers = peers();
         service.facts().exchangeWithAll();
         CompletableFuture<Void> compared = service.compareFlows();
-        await(() -> compared.isDone() && reached(peers).behind().isEmpty(), deadline);
-        return compared.isDone() ? reached(peers) : SyncResult.of(peers, peers(), _ -> true);
+        await(() -> compared.isDone() && syncResult(peers).behind().isEmpty(), deadline);
+        return compared.isDone() ? syncResult(peers) : SyncResult.of(peers, peers(), _ -> true);
     }
 
     private Set<NodeId> peers() {
@@ -109,9 +111,9 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
     }
 
     /**
-     * Reads the living peers last: a peer that died meanwhile is not waited for, and does not count as synchronised.
+     * Reads the live peers last, so that a peer that has just died is neither waited for nor counted as synchronised.
      */
-    private SyncResult reached(Set<NodeId> asked) {
+    private SyncResult syncResult(Set<NodeId> asked) {
         Set<NodeId> undrawn = service.facts().undrawn();
         ReplicationStatus flows = service.replication();
         return SyncResult.of(asked, peers(), peer -> undrawn.contains(peer) || !flows.isInSync(peer));
@@ -120,7 +122,7 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
     private static void await(BooleanSupplier condition, long deadline) {
         try {
             while (!condition.getAsBoolean() && System.nanoTime() - deadline < 0) {
-                Thread.sleep(LOOK_MILLIS);
+                Thread.sleep(POLL_MILLIS);
             }
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
@@ -132,8 +134,8 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
         if (!service.facts().broadcast(decision)) {
             throw new RefusedException(
                     RefusedException.Reason.NOT_NOW,
-                    "nothing is told of " + decision.target()
-                            + ": its kind is not shared (:sync-… of :cluster), or too much is known of targets that are"
+                    "cannot broadcast the state of " + decision.target()
+                            + ": this kind of state is not shared (:sync-… of :cluster), or the limit is reached for targets that are"
                             + " not configured here");
         }
     }

@@ -4,10 +4,10 @@ import io.weir.model.Change;
 import java.util.Optional;
 
 /**
- * Cluster settings that were read again and are not yet applied.
+ * Cluster settings that were reloaded but are not applied yet.
  *
- * @param change the difference in the keyring; empty if there is none
- * @param apply puts the settings into effect
+ * @param change the change of the keyring; empty if it is unchanged
+ * @param apply applies the settings
  */
 public record ClusterReload(Optional<Change> change, Runnable apply) {
 

@@ -40,7 +40,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** This node's part in the cluster, if one is configured: membership, shared facts and replicated flows. */
+/** The cluster services of this node: membership, shared facts and flow replication. */
 public final class ClusterService implements AutoCloseable {
 
     private final Membership membership;
@@ -50,7 +50,7 @@ public final class ClusterService implements AutoCloseable {
     private volatile Optional<ReplicationThread> flows = Optional.empty();
 
     /** Number of this node's connections if flows are not replicated. */
-    private volatile LongSupplier unshared = () -> 0;
+    private volatile LongSupplier unreplicatedFlows = () -> 0;
 
     private volatile Keyring keys;
     private volatile BooleanSupplier isOut = () -> true;
@@ -72,7 +72,7 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Opens the port for peers.
+     * Opens the cluster port. Returns empty if the settings enable no cluster.
      *
      * @throws IllegalStateException if the port, the keyring or the node-id file cannot be used
      */
@@ -97,7 +97,7 @@ public final class ClusterService implements AutoCloseable {
     /**
      * Checks that a node with these settings can read its keyring.
      *
-     * @throws IllegalStateException if it cannot
+     * @throws IllegalStateException if the keyring cannot be read
      */
     public static void requireKeyring(Cluster settings) {
         if (settings.enabled()) {
@@ -109,7 +109,7 @@ public final class ClusterService implements AutoCloseable {
         return membership;
     }
 
-    /** Takes the engine's decisions for the peers, and gives it theirs. */
+    /** Exchanges the state of targets between the engine and the peers. */
     public SharedFacts facts() {
         return facts;
     }
@@ -118,16 +118,17 @@ public final class ClusterService implements AutoCloseable {
         return settings;
     }
 
-    /** Number of keys; 0: connections are not encrypted. */
+    /** The number of keys in the keyring. With 0, connections to peers are not encrypted. */
     int keys() {
         return keys.size();
     }
 
     /**
-     * Starts replication of flows if the settings want it; otherwise tells the peers that this node does not replicate.
+     * Starts flow replication if the settings enable it. Otherwise reports to the peers that this node does not
+     * replicate.
      *
-     * @param parts receives what must be closed later
-     * @param proxyNames names by number; a new map after each change
+     * @param parts collects the resources that must be closed later
+     * @param proxyNames the proxy names by number; returns a new map after each change
      */
     public void replicate(KernelDataplane dataplane, Supplier<Map<Integer, String>> proxyNames, OpenResources parts) {
         if (settings.sharesFlows()) {
@@ -144,7 +145,7 @@ public final class ClusterService implements AutoCloseable {
             facts.unclaimedFlows(peer -> thread.status().shadowsOf(peer) > 0);
             membership.replicateFlows(thread);
         } else {
-            unshared = () -> dataplane.counters().expiry().flows();
+            unreplicatedFlows = () -> dataplane.counters().expiry().flows();
             membership.replicateFlows(new DisabledReplication());
         }
     }
@@ -156,14 +157,14 @@ public final class ClusterService implements AutoCloseable {
                 .collect(Collectors.toUnmodifiableSet())));
     }
 
-    /** Receives each flow that opens or closes; empty if flows are not replicated. */
+    /** The observer that passes opened and closed flows to replication; empty if flows are not replicated. */
     public Optional<FlowStream.Observer> observer() {
         return flows.map(FlowEventAdapter::new);
     }
 
-    /** The status of flow replication. */
     ReplicationStatus replication() {
-        return flows.map(ReplicationThread::status).orElseGet(() -> ReplicationStatus.unshared(unshared.getAsLong()));
+        return flows.map(ReplicationThread::status)
+                .orElseGet(() -> ReplicationStatus.unshared(unreplicatedFlows.getAsLong()));
     }
 
     /**
@@ -174,16 +175,16 @@ public final class ClusterService implements AutoCloseable {
         return flows.map(ReplicationThread::compareNow).orElseGet(() -> CompletableFuture.completedFuture(null));
     }
 
-    /** Asks each peer whether it can take the VIPs. */
+    /** Queries the peers, and returns whether at least one of them can take the VIPs. */
     public boolean hasPeerInService() {
         return !askPeers().inService().isEmpty();
     }
 
-    /** Why the peers in service could not carry all of this node's connections on; empty if they could. */
-    public Optional<String> unheld() {
+    /** Why the peers in service could not take over all of this node's connections; empty if they could. */
+    public Optional<String> takeoverObstacle() {
         PeerReadiness peers = askPeers();
         return peers.inService().stream()
-                .flatMap(peer -> unheld(peer).stream())
+                .flatMap(peer -> takeoverObstacle(peer).stream())
                 .findFirst()
                 .or(
                         () -> peers.lacking(membership.self())
@@ -197,7 +198,7 @@ public final class ClusterService implements AutoCloseable {
                 membership, settings.bindAddress(), new LinkSecurity(keys, settings.requireForwardSecrecy()));
     }
 
-    /** @param out whether this node could take no VIP now; must not block */
+    /** @param out returns whether this node is currently unable to take a VIP; must not block */
     public void reportOutWhen(BooleanSupplier out) {
         isOut = out;
         membership.reportStanding(() -> new Standing(
@@ -221,7 +222,7 @@ public final class ClusterService implements AutoCloseable {
                 .toList();
     }
 
-    private Optional<String> unheld(NodeId peer) {
+    private Optional<String> takeoverObstacle(NodeId peer) {
         Optional<Long> unheld = flows.flatMap(thread -> thread.unheld(peer)
                 .completeOnTimeout(Optional.empty(), 1, TimeUnit.SECONDS)
                 .join());
@@ -234,7 +235,7 @@ public final class ClusterService implements AutoCloseable {
                         + " of this node: upgrade it, or give full NAT :source-addresses");
     }
 
-    /** @param unfetched what a starting node still lacks of its peers' revisions */
+    /** @param unfetched returns a reason while a starting node lacks revisions of its peers */
     void awaitRevisions(Supplier<Optional<String>> unfetched) {
         revisions = unfetched;
     }
@@ -247,7 +248,10 @@ public final class ClusterService implements AutoCloseable {
         membership.start();
     }
 
-    /** After a change of the configuration, requests flows of peers again whose target or proxy was unknown. */
+    /**
+     * Waits for the next snapshot. If its targets or proxies have changed, requests the peers' flows again whose target
+     * or proxy was unknown.
+     */
     private void awaitConfiguration(Engine engine, ReplicationThread replication) throws InterruptedException {
         Snapshot before = seen;
         seen = engine.awaitAfter(before.generation(), Duration.ofSeconds(1));
@@ -256,7 +260,7 @@ public final class ClusterService implements AutoCloseable {
         }
     }
 
-    /** Which state of the peers is still missing; empty once the initial sync is complete or has stalled. */
+    /** Describes the peer state that is still missing; empty once the initial sync is complete or has stalled. */
     public Optional<String> behind() {
         return initialSync.behind();
     }
@@ -300,8 +304,8 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Reads the keyring again. The result applies it together with the new seeds, shared kinds of facts and division of
-     * checks. It also reports, by the names of the keys, if the keys or their order have changed.
+     * Reads the keyring again. The result can apply it together with the new seeds and sync settings, and lists the key
+     * names if the keys or their order have changed.
      *
      * @throws IllegalStateException if the keyring cannot be used; nothing has changed then
      */

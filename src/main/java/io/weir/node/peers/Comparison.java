@@ -21,32 +21,35 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Compares what this node serves with what its peers do. A fingerprint travels each second, and the whole text when somebody asks. */
+/**
+ * Compares this node's configuration with those of its peers. Nodes exchange a fingerprint every second, and the full
+ * text on request.
+ */
 final class Comparison implements AutoCloseable {
 
-    private static final long PATIENCE_SECONDS = 10;
+    private static final long TIMEOUT_SECONDS = 10;
 
     private final ConfigLinks links;
     private final Supplier<Desired> configuration;
-    private final Map<NodeId, ConfigFrame.Serves> heard = new ConcurrentHashMap<>();
-    private final Map<NodeId, CompletableFuture<String>> asked = new ConcurrentHashMap<>();
+    private final Map<NodeId, ConfigFrame.Serves> peerReports = new ConcurrentHashMap<>();
+    private final Map<NodeId, CompletableFuture<String>> pendingRequests = new ConcurrentHashMap<>();
     private final Scheduler scheduler = new Scheduler();
-    private Optional<Desired> described = Optional.empty();
+    private Optional<Desired> fingerprinted = Optional.empty();
     private volatile String fingerprint = "";
 
     Comparison(ConfigLinks links, Supplier<Desired> configuration) {
         this.links = links;
         this.configuration = configuration;
-        scheduler.every("comparison", Duration.ofSeconds(1), this::tell);
+        scheduler.every("comparison", Duration.ofSeconds(1), this::sendFingerprint);
     }
 
-    private void tell() {
+    private void sendFingerprint() {
         Set<NodeId> peers = links.peers();
-        heard.keySet().retainAll(peers);
+        peerReports.keySet().retainAll(peers);
         Desired present = configuration.get();
-        if (!peers.isEmpty() && !described.equals(Optional.of(present))) {
+        if (!peers.isEmpty() && !fingerprinted.equals(Optional.of(present))) {
             fingerprint = TextFingerprint.of(text(present));
-            described = Optional.of(present);
+            fingerprinted = Optional.of(present);
         }
         peers.forEach(peer -> links.send(
                 peer, new ConfigFrame.Serves(fingerprint, present.settings().revisions()).bytes()));
@@ -62,36 +65,36 @@ final class Comparison implements AutoCloseable {
 
     void received(NodeId from, ConfigFrame frame) {
         switch (frame) {
-            case ConfigFrame.Serves serves -> heard.put(from, serves);
+            case ConfigFrame.Serves serves -> peerReports.put(from, serves);
             case ConfigFrame.Show _ -> links.send(from, new ConfigFrame.Served(text()).bytes());
             case ConfigFrame.Served(String text) ->
-                Optional.ofNullable(asked.remove(from)).ifPresent(waiting -> waiting.complete(text));
+                Optional.ofNullable(pendingRequests.remove(from)).ifPresent(waiting -> waiting.complete(text));
             default -> {}
         }
     }
 
     boolean lacksRevisions(NodeId peer) {
-        return Optional.ofNullable(heard.get(peer))
+        return Optional.ofNullable(peerReports.get(peer))
                 .filter(serves -> !serves.hasRevisions())
                 .isPresent();
     }
 
     Stream<NodeId> differing() {
-        return heard.entrySet().stream()
+        return peerReports.entrySet().stream()
                 .filter(peer ->
                         !fingerprint.isEmpty() && !peer.getValue().fingerprint().equals(fingerprint))
                 .map(Map.Entry::getKey)
                 .sorted();
     }
 
-    /** From here to the peer; empty if that does not tell. */
+    /** The changes from this node's configuration to the peer's; empty if the peer does not respond. */
     Optional<List<Change>> difference(NodeId peer) {
-        CompletableFuture<String> answer = asked.computeIfAbsent(peer, _ -> new CompletableFuture<>());
+        CompletableFuture<String> answer = pendingRequests.computeIfAbsent(peer, _ -> new CompletableFuture<>());
         String there = links.send(peer, new ConfigFrame.Show().bytes())
-                ? answer.completeOnTimeout("", PATIENCE_SECONDS, TimeUnit.SECONDS)
+                ? answer.completeOnTimeout("", TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .join()
                 : "";
-        asked.remove(peer, answer);
+        pendingRequests.remove(peer, answer);
         return there.isEmpty() ? Optional.empty() : Optional.of(ServedText.between(text(), there));
     }
 

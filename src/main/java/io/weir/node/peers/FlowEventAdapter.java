@@ -13,7 +13,7 @@ import java.util.Optional;
 
 /**
  * Passes the data path's flow events to replication. Events of flows whose target is no longer known are skipped; the
- * next walk over the flow table finds those flows.
+ * next scan of the flow table finds those flows.
  */
 public record FlowEventAdapter(FlowListener listener) implements FlowStream.Observer {
 

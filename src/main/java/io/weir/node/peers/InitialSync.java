@@ -8,17 +8,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether a started node has the state of its peers. Once complete, it stays complete, even when other peers join. The
- * node waits as long as connections keep arriving. It does not wait for ever for a peer that sends none, because a host
- * that is not ready gets no VIP. A node that is excluded
- * from the cluster is not ready as long as that lasts.
+ * Tracks whether a starting node has received the state of its peers. Once complete, the sync stays complete, even when
+ * more peers join. The node waits as long as connections keep arriving. It gives up on a stalled peer, because a node
+ * that is not ready gets no VIP. A starting node is not ready while it is excluded from the cluster.
  */
 public final class InitialSync {
 
     private static final Logger LOG = LoggerFactory.getLogger(InitialSync.class);
 
     /** How long the node waits without progress. */
-    static final Duration PATIENCE = Duration.ofSeconds(30);
+    static final Duration STALL_TIMEOUT = Duration.ofSeconds(30);
 
     private final LongSupplier nanos;
     private final Supplier<Optional<String>> exclusion;
@@ -29,12 +28,11 @@ public final class InitialSync {
     private boolean done;
 
     /**
-     * @param resumed whether the process took over a data path that was in sync: then the node has its connections
-     *     already
+     * @param resumed whether this process took over a synchronised data path, which already has the peers' connections
      * @param nanos a monotonic clock
      * @param exclusion why the node is excluded from the cluster; empty if it is not
-     * @param missing which state of peers is missing; empty if none is
-     * @param progress rises from zero while connections of peers arrive
+     * @param missing describes the peer state that is missing; empty if nothing is missing
+     * @param progress a counter that starts at zero and rises while connections arrive from peers
      */
     InitialSync(
             boolean resumed,
@@ -66,11 +64,11 @@ public final class InitialSync {
             progressSeen = received;
             progressAt = now;
         }
-        boolean isLate = now - progressAt >= PATIENCE.toNanos();
+        boolean isLate = now - progressAt >= STALL_TIMEOUT.toNanos();
         if (isLate) {
             why.ifPresent(reason -> LOG.warn(
                     "cluster: this node is ready after {} s without progress, although {}",
-                    PATIENCE.toSeconds(),
+                    STALL_TIMEOUT.toSeconds(),
                     reason));
         }
         done = why.isEmpty() || isLate;

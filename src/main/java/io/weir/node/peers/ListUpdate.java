@@ -20,12 +20,12 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The lists of clients whose files on this node differ from the active lists. Only the node on which a list is maintained needs its file,
- * so a reload on another node ignores a file that is stale there. A missing file never stops a reload: a host that was replaced or
- * restored from a backup has the list only in its revisions.
+ * The client lists whose files on this node differ from the active lists. Only the node on which a list is maintained
+ * needs the file, so a reload on another node ignores a stale copy. A missing file never stops a reload, because a host
+ * that was replaced or restored from a backup has the list only in its revisions.
  *
  * @param changed the new content, by file
- * @param ignored a warning for each file that differs and is not used, or that this node has loaded and no longer has
+ * @param ignored a warning for each file that differs but is not used, or that this node loaded and is now missing
  */
 public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
 
@@ -38,12 +38,12 @@ public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
      * @param self the name of this node
      * @throws ConfigException if a file that is not stale cannot be read or has an invalid line
      */
-    static ListUpdate read(String text, Map<Path, Prefixes> inForce, Optional<Path> directory, String self) {
+    static ListUpdate read(String text, Map<Path, Prefixes> active, Optional<Path> directory, String self) {
         Map<Path, StoredList> stored = StoredList.in(text, "");
         Map<Path, Prefixes> changed = new TreeMap<>();
         List<String> ignored = new ArrayList<>();
         List<ConfigError> errors = new ArrayList<>();
-        inForce.forEach((file, present) -> {
+        active.forEach((file, present) -> {
             Optional<StoredList> foreign = Optional.ofNullable(stored.get(file))
                     .filter(list -> !list.node().equals(self));
             if (!SharedText.mayRead(file.toString(), directory)) {
@@ -86,11 +86,11 @@ public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
         try {
             return ((FileTime) Files.getAttribute(file, "unix:ctime")).toMillis() < time;
         } catch (IOException unreadable) {
-            return false; // reading it reports the cause
+            return false; // the following read reports the error
         }
     }
 
-    /** One line, for the history. */
+    /** A one-line note for the revision history. */
     String summary() {
         if (changed.isEmpty()) {
             return "the lists in force are stored";

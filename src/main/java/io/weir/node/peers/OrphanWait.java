@@ -6,7 +6,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** A starting node's wait for connections that its peers hold for an absent node. It asks them in the background. For one thread at a time. */
+/**
+ * Makes a starting node wait for orphans: connections that its peers hold for an absent node. The peers are polled in
+ * the background. Not thread-safe.
+ */
 final class OrphanWait {
 
     private static final long ASK_AGAIN_MILLIS = 250;
@@ -17,12 +20,12 @@ final class OrphanWait {
     private CompletableFuture<Optional<String>> question = CompletableFuture.completedFuture(UNASKED);
     private Optional<String> lastAnswer = UNASKED;
 
-    /** @param ask says what is to be waited for, and may take seconds */
+    /** @param ask queries the peers and returns the reason to wait, if any; may take seconds */
     OrphanWait(Supplier<Optional<String>> ask) {
         this.ask = ask;
     }
 
-    /** Never blocks. Once empty, it stays so. */
+    /** Returns the reason to wait, without blocking. Once empty, it stays empty. */
     Optional<String> obstacle() {
         if (question.isDone() && question.join().isPresent()) {
             lastAnswer = question.join();

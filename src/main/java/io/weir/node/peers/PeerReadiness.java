@@ -17,10 +17,13 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
-/** How the living peers stand, as each says when it is called. Those of earlier versions say nothing, and count as in service. */
+/**
+ * The readiness that each live peer reports in a handshake. Peers of earlier versions report none, and count as in
+ * service.
+ */
 record PeerReadiness(Map<NodeId, Standing> standings) {
 
-    /** A peer that does not answer is left out, after some seconds. */
+    /** Queries all live peers. A peer that does not respond within a few seconds is omitted. */
     static PeerReadiness ask(Membership membership, IpAddress bind, LinkSecurity security) {
         Map<NodeId, Standing> standings = new TreeMap<>();
         for (Member peer : membership.members()) {
@@ -45,8 +48,8 @@ record PeerReadiness(Map<NodeId, Standing> standings) {
     }
 
     /**
-     * A peer that holds connections of a dead or restarting node, which this node has not received. They reach
-     * this node only when that node is back, or when the others have divided them.
+     * Finds a peer that holds connections of a dead or restarting node which this node has not received. This node
+     * receives them only when that node is back, or when the other nodes have divided them among themselves.
      */
     Optional<NodeId> holderOfOrphans(NodeId self, ReplicationStatus flows) {
         Set<Integer> known = new HashSet<>(Set.of(Standing.mark(self)));

@@ -33,7 +33,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Checks revisions and gives them to the engine. For one thread at a time. */
+/** Validates revisions and applies them to the engine. Not thread-safe. */
 final class RevisionRunner implements Runner {
 
     private static final Logger LOG = LoggerFactory.getLogger(RevisionRunner.class);
@@ -68,7 +68,10 @@ final class RevisionRunner implements Runner {
         running.ifPresent(revision -> record(revision, start.desired()));
     }
 
-    /** Records the revision, its unresolved names and the lists that it does not store, for the next start. */
+    /**
+     * Records for the next start: the revision, its unresolved names, and the client lists that the revision does not
+     * contain.
+     */
     private void record(Revision revision, Desired desired) {
         Map<Path, Prefixes> unstored = StoredList.usedBy(desired);
         unstored.keySet().removeAll(StoredList.in(revision.text(), "").keySet());
@@ -104,7 +107,7 @@ final class RevisionRunner implements Runner {
         return running;
     }
 
-    /** @throws ConfigException with all errors */
+    /** @throws ConfigException with all errors in the text */
     Desired read(String text, String name) {
         return read(text, name, present().settings());
     }
@@ -123,12 +126,12 @@ final class RevisionRunner implements Runner {
         return ListUpdate.read(running.map(Revision::text).orElse(""), StoredList.usedBy(present()), lists, self);
     }
 
-    /** The error that keeps a revision from being stored, if any. Thread-safe. */
+    /** The error that prevents storing a revision, if any. Thread-safe. */
     Optional<String> storageError() {
         return files.storageError();
     }
 
-    /** Gives the node other settings of its own. */
+    /** Applies new node-specific settings together with the running revision. */
     void runWith(Desired own) {
         engine.replace(completed(own));
     }
@@ -165,11 +168,12 @@ final class RevisionRunner implements Runner {
     }
 
     private Map<String, Long> stranded(Desired next) {
-        Map<String, Proxy> young = next.proxies().stream().collect(Collectors.toMap(Proxy::name, proxy -> proxy));
+        Map<String, Proxy> nextProxies = next.proxies().stream().collect(Collectors.toMap(Proxy::name, proxy -> proxy));
         Map<DataPathCounts.Place, DataPathCounts.Connections> connections = counts.connections();
         Map<String, Long> stranded = new HashMap<>();
         for (Snapshot.ProxyStatus status : engine.status().proxies()) {
-            Set<Destination> kept = Stream.ofNullable(young.get(status.proxy().name()))
+            Set<Destination> kept = Stream.ofNullable(
+                            nextProxies.get(status.proxy().name()))
                     .flatMap(Proxy::groups)
                     .flatMap(group -> group.targets().stream())
                     .map(Target::destination)

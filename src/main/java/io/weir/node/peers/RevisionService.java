@@ -36,7 +36,10 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Turns what operators and programs ask for into revisions, and gives the {@link Agreement} its thread and its clock. */
+/**
+ * Converts the requests of operators and programs into revisions, and provides the thread and the clock for the {@link
+ * Agreement}.
+ */
 public final class RevisionService implements Revisions, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(RevisionService.class);
@@ -53,12 +56,12 @@ public final class RevisionService implements Revisions, AutoCloseable {
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("weir-revisions").daemon().factory());
 
-    /** This node's callers take turns, so that they do not refuse each other. */
+    /** Serializes this node's proposals, which would otherwise refuse each other. */
     private final ReentrantLock proposalLock = new ReentrantLock(true);
 
     private volatile Agreement.View view;
 
-    /** @param self what people call this node */
+    /** @param self the display name of this node */
     RevisionService(StoredRevisions start, RevisionRunner runner, Agreement.Peers peers, String self) {
         this.runner = runner;
         this.self = self;
@@ -72,7 +75,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
         this.agreement = new Agreement(replica, peers);
         this.view = agreement.view();
         var _ = thread.scheduleWithFixedDelay(
-                () -> act(() -> agreement.step(now())), 0, STEP_MS, TimeUnit.MILLISECONDS);
+                () -> runStep(() -> agreement.step(now())), 0, STEP_MS, TimeUnit.MILLISECONDS);
     }
 
     private static long now() {
@@ -81,18 +84,18 @@ public final class RevisionService implements Revisions, AutoCloseable {
 
     void received(NodeId from, ConfigFrame frame) {
         try {
-            thread.execute(() -> act(() -> agreement.received(from, frame, now())));
+            thread.execute(() -> runStep(() -> agreement.received(from, frame, now())));
         } catch (RejectedExecutionException closed) {
-            LOG.debug("a frame of {} came after the stop", from);
+            LOG.debug("ignored a frame from {} after shutdown", from);
         }
     }
 
-    private synchronized void act(Runnable work) {
+    private synchronized void runStep(Runnable work) {
         try {
             work.run();
             view = agreement.view();
         } catch (RuntimeException failed) {
-            LOG.error("a step of the revisions has failed, and is tried again", failed);
+            LOG.error("processing of revisions failed and is retried", failed);
         }
     }
 
@@ -139,17 +142,18 @@ public final class RevisionService implements Revisions, AutoCloseable {
                                 + ": see 'weir history', and make the change again; 'weir apply --restore' replaces the later changes");
             }
             if (draft.confirmSeconds() > 0) {
-                // The way back must be readable.
+                // Fail now if the revision to roll back to cannot be read.
                 read(Optional.of(history.head()
-                        .orElseThrow(() -> refused("the first revision has nothing to go back to: leave --confirm out"))
+                        .orElseThrow(
+                                () -> refused("the first revision has no predecessor to roll back to: omit --confirm"))
                         .id()));
             }
-            RevisionTexts.Made made =
+            RevisionTexts.Built built =
                     texts.written(draft.text(), draft.name(), history.head().flatMap(head -> replica.read(head.id())));
             return new Request(
-                    made.text(),
-                    made.desired(),
-                    draft.name() + ": " + summary(made.desired()),
+                    built.text(),
+                    built.desired(),
+                    draft.name() + ": " + summary(built.desired()),
                     draft.confirmSeconds(),
                     Purpose.CHANGE);
         });
@@ -173,7 +177,10 @@ public final class RevisionService implements Revisions, AutoCloseable {
         });
     }
 
-    /** An operator who comes a second after the timer must not get the bad change again. */
+    /**
+     * Finds the default target of a rollback. Refuses after an automatic rollback, because a manual rollback a second
+     * later would restore the bad change.
+     */
     private Header previous() {
         List<Header> chain = view.history().chain();
         if (!chain.isEmpty()
@@ -197,7 +204,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
     public Result confirm() {
         return propose(false, () -> {
             if (view.deadline().isEmpty() && view.history().lost().isEmpty()) {
-                throw refused("nothing waits for a confirmation"
+                throw refused("no revision is waiting for confirmation"
                         + view.history()
                                 .head()
                                 .filter(Header::isByTimer)
@@ -218,8 +225,8 @@ public final class RevisionService implements Revisions, AutoCloseable {
     public Result change(UnaryOperator<Desired> change) {
         return propose(false, () -> {
             requireChangeable();
-            RevisionTexts.Made made = texts.changed(change.apply(runner.present()));
-            return new Request(made.text(), made.desired(), summary(made.desired()), 0, Purpose.CHANGE);
+            RevisionTexts.Built built = texts.changed(change.apply(runner.present()));
+            return new Request(built.text(), built.desired(), summary(built.desired()), 0, Purpose.CHANGE);
         });
     }
 
@@ -241,13 +248,13 @@ public final class RevisionService implements Revisions, AutoCloseable {
     private enum Purpose {
         CHANGE,
         ROLLBACK,
-        /** Its author has looked at what a split has left aside. */
+        /** Resolves a fork: the author has reviewed the revisions that lost after a network partition. */
         SETTLEMENT
     }
 
     private record Request(String text, Desired desired, String note, int confirmSeconds, Purpose purpose) {}
 
-    private Result propose(boolean isDryRun, Supplier<Request> making) {
+    private Result propose(boolean isDryRun, Supplier<Request> requestSupplier) {
         proposalLock.lock();
         try {
             Desired before;
@@ -255,7 +262,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
             CompletableFuture<Agreement.Outcome> outcome;
             synchronized (this) {
                 before = runner.present();
-                request = making.get();
+                request = requestSupplier.get();
                 Revision revision = revision(request);
                 RevisionRunner.requireSendable(revision);
                 if (request.purpose() != Purpose.SETTLEMENT
@@ -291,7 +298,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
     private Agreement.Outcome await(CompletableFuture<Agreement.Outcome> outcome) {
         try {
             Agreement.Outcome done = outcome.get(1, TimeUnit.MINUTES);
-            act(() -> {}); // the view must have it before the caller goes on
+            runStep(() -> {}); // refresh the view before the caller continues
             return done;
         } catch (ExecutionException failed) {
             throw failed.getCause() instanceof RefusedException refused ? refused : new IllegalStateException(failed);
@@ -335,7 +342,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
                 true);
     }
 
-    /** Restores the parent on all nodes, and throws. A parent that was unconfirmed gets its timer again. */
+    /** Restores the parent revision on all nodes, and always throws. An unconfirmed parent gets its timer again. */
     private void revert(Header failed, Header parent, String failures) {
         try {
             Author.as(AUTOMATIC, () -> rollback(Optional.of(parent.id()), false, parent.confirmSeconds()));
@@ -346,7 +353,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
         throw refused("revision " + failed.number() + " was reverted, because it failed on " + failures);
     }
 
-    /** @throws io.weir.config.ConfigException if this node's file of a list has errors */
+    /** @throws io.weir.config.ConfigException if a list file on this node has errors */
     public synchronized ListUpdate readLists() {
         return runner.readLists(self);
     }
@@ -367,17 +374,17 @@ public final class RevisionService implements Revisions, AutoCloseable {
         });
     }
 
-    /** The error that keeps a revision from being stored, if any. */
+    /** The error that prevents storing a revision, if any. */
     public Optional<String> storageError() {
         return runner.storageError();
     }
 
-    /** Takes only the node's own settings from a configuration. */
+    /** Applies only the node-specific settings of a configuration. */
     public synchronized void replaceOwn(Desired own) {
         runner.runWith(own);
     }
 
-    /** Why this node leaves the VIPs to others. */
+    /** Why the state of the revisions keeps this node from taking the VIPs; empty if it does not. */
     public Optional<String> yields() {
         Agreement.View seen = view;
         return seen.running().isEmpty()

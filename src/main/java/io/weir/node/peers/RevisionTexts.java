@@ -15,28 +15,30 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Makes the text of a new revision, with the content of each list of clients that it uses. A list keeps its content unless the request supplies new content.
+ * Builds the text of a new revision, including the content of each client list that it uses. A list keeps its content
+ * unless the request supplies new content.
  *
  * @param self the name of this node
  */
 record RevisionTexts(RevisionRunner runner, String self) {
 
-    /** A text and the configuration that it results in. */
-    record Made(String text, Desired desired) {}
+    /** A revision text and the configuration that it produces. */
+    record Built(String text, Desired desired) {}
 
     /**
-     * Completes a text that an operator wrote. A list's file is read only if neither the text nor the head stores the list.
+     * Adds the client lists to a text that an operator wrote. A list's file is read only if neither the text nor the
+     * newest revision contains the list.
      *
-     * @throws ConfigException with all errors
+     * @throws ConfigException with all errors in the text
      */
-    Made written(String text, String name, Optional<Revision> head) {
+    Built written(String text, String name, Optional<Revision> head) {
         Map<Path, StoredList> lists = StoredList.in(head.map(Revision::text).orElse(""), name);
         StoredList.in(text, name).forEach((file, list) -> {
             requireIntact(list, name);
             lists.merge(file, list, (present, given) -> present.checksum() == given.checksum() ? present : given);
         });
         Desired desired = runner.read(StoredList.attach(text, lists.values()), name);
-        return new Made(StoredList.attach(SharedText.of(StoredList.strip(text)), used(desired, lists)), desired);
+        return new Built(StoredList.attach(SharedText.of(StoredList.strip(text)), used(desired, lists)), desired);
     }
 
     /** Nodes do not decode a list that has the same checksum as the active list, so damage would show only at their next start. */
@@ -49,7 +51,7 @@ record RevisionTexts(RevisionRunner runner, String self) {
     }
 
     /** Edits the running text so that it yields the given configuration. */
-    Made changed(Desired after) {
+    Built changed(Desired after) {
         String text = running();
         List<StoredList> lists = used(after, StoredList.in(text, ""));
         String patched = SharedText.changed(
@@ -57,7 +59,7 @@ record RevisionTexts(RevisionRunner runner, String self) {
                 runner.present(),
                 after,
                 candidate -> runner.read(StoredList.attach(candidate, lists), ""));
-        return new Made(StoredList.attach(patched, lists), after);
+        return new Built(StoredList.attach(patched, lists), after);
     }
 
     /** The running text with new content for the given lists. */
@@ -76,12 +78,12 @@ record RevisionTexts(RevisionRunner runner, String self) {
     }
 
     private List<StoredList> lines(Collection<Prefixes> lists, Map<Path, StoredList> stored) {
-        Collection<Prefixes> inForce = StoredList.usedBy(runner.present()).values();
+        Collection<Prefixes> active = StoredList.usedBy(runner.present()).values();
         return lists.stream()
                 .map(list -> list.file()
                         .map(stored::get)
                         .filter(line -> line.checksum() == list.checksum())
-                        .orElseGet(() -> inForce.contains(list)
+                        .orElseGet(() -> active.contains(list)
                                 ? StoredList.of(list)
                                 : StoredList.of(list, self, System.currentTimeMillis())))
                 .toList();

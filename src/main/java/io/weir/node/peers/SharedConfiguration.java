@@ -30,10 +30,10 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
-/** Connects the revisions and the comparison of configurations to a node and its peers. */
+/** Connects revisions and the {@link Comparison} of configurations to this node and its peers. */
 public final class SharedConfiguration implements AutoCloseable {
 
-    /** Where {@code weir setup} writes it. */
+    /** The path at which {@code weir setup} writes the keyring on the invited node. */
     private static final Path KEYRING = Path.of("/etc/weir/keyring");
 
     private final Optional<ClusterService> cluster;
@@ -43,10 +43,10 @@ public final class SharedConfiguration implements AutoCloseable {
     private final Optional<RevisionService> revisions;
 
     /**
-     * Call this when the first configuration is in force, and before the node joins its cluster.
+     * Call this after the first configuration has been applied, and before the node joins its cluster.
      *
-     * @param own the node's file
-     * @param engine makes changes on this node alone
+     * @param own the configuration in the node's file
+     * @param engine applies changes to this node only
      */
     public SharedConfiguration(
             Desired own,
@@ -55,7 +55,7 @@ public final class SharedConfiguration implements AutoCloseable {
             EngineOperations engine,
             UnaryOperator<Set<String>> unresolved,
             DataPathCounts counts) {
-        start.ifPresent(stored -> stored.keep(own));
+        start.ifPresent(stored -> stored.storeFirst(own));
         this.cluster = cluster;
         this.membership = cluster.map(ClusterService::membership);
         this.engine = engine;
@@ -119,7 +119,10 @@ public final class SharedConfiguration implements AutoCloseable {
         return revisions;
     }
 
-    /** From this node to each living peer, by its name. Empty for a peer that does not tell. */
+    /**
+     * The changes from this node's configuration to that of each live peer, by peer name. Empty for a peer that does
+     * not respond.
+     */
     public Map<String, Optional<List<Change>>> differences() {
         Map<String, Optional<List<Change>>> found = new TreeMap<>();
         membership.ifPresent(members -> members.present().stream()

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's copy of the lists of clients that are active and that no revision stores: all lists of a node without revisions,
- * and the lists of a revision that an earlier version created. The file has the lines of {@link StoredList}.
+ * A node's copy of the active client lists that no revision stores: all lists of a node without revisions, and the
+ * lists of a revision that an earlier version created. The file has the format of {@link StoredList}.
  */
 public record StoredClientLists(Path file) {
 

@@ -34,10 +34,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a node with revisions starts with.
+ * The revision and the configuration that a node with revisions starts with.
  *
- * @param lists the directory of the node's file
- * @param revision empty if neither the disk nor the file has proxies
+ * @param lists the directory of the node's configuration file, from which client lists may be read
+ * @param revision the initial revision; empty if none is stored and the file has no proxies
  * @param optionalHosts host names that may be unresolved at this start, because a rollback has restored them
  */
 public record StoredRevisions(
@@ -60,16 +60,17 @@ public record StoredRevisions(
                 !PinOwnership.isEmpty(pinPath));
     }
 
-    /** Whether the node has had a revision, so that the proxies of its file have no effect. */
+    /** Whether the node has ever had a revision. If so, the proxies in its file are ignored. */
     public static boolean exist(Path pinPath) {
         return Files.isDirectory(directory(pinPath)) || !record(pinPath).files().isEmpty();
     }
 
     /**
-     * Finds the revision that this node starts with. If it has never had one, the file's proxies become the first revision. Nothing is written.
+     * Finds the revision that this node starts with, without writing anything. If the node has never had a revision,
+     * the file's proxies become the first one.
      *
-     * @throws ConfigException if it cannot run that revision
-     * @throws IllegalStateException if that revision is lost or cannot be read
+     * @throws ConfigException if the node cannot run the revision
+     * @throws IllegalStateException if the revision is lost or cannot be read
      */
     public static StoredRevisions of(Desired own, Optional<Path> file) {
         Path pinPath = own.settings().pinPath();
@@ -102,7 +103,7 @@ public record StoredRevisions(
                     Optional.of(own).filter(_ -> !own.proxies().isEmpty()).map(_ -> first(own, file));
             Desired desired = first.map(revision -> read(revision, own.settings(), lists, Map.of()))
                     .orElse(own);
-            // Nodes with equal files must make equal first revisions, so the lists name no node.
+            // Nodes with equal files must create equal first revisions, so the lists contain no node name.
             List<StoredList> stored = StoredList.usedBy(desired).values().stream()
                     .map(StoredList::of)
                     .toList();
@@ -119,8 +120,8 @@ public record StoredRevisions(
     }
 
     /**
-     * Refuses to start with a revision older than the last one that ran. Without a run record, any damaged file may be that revision,
-     * and a damaged record still shows that the node has had one.
+     * Refuses to start with a revision older than the last one that ran. Without a run record, any damaged file may be
+     * that revision. A damaged run record still proves that the node has had a revision.
      */
     private static void requireNoLoss(RevisionFiles files, Optional<Header> start, Path directory, RunRecord record) {
         int number = start.map(Header::number).orElse(0);
@@ -185,7 +186,7 @@ public record StoredRevisions(
                 .runnable();
     }
 
-    /** Warnings about files of lists that differ from what the revision stores. */
+    /** Returns a warning for each list file that differs from the list stored in the revision. */
     public List<String> listWarnings() {
         List<String> warnings = new ArrayList<>();
         StoredList.usedBy(desired).forEach((file, stored) -> {
@@ -203,8 +204,11 @@ public record StoredRevisions(
         return warnings;
     }
 
-    /** Stores a first revision. That waits until the node runs it, so that a file with which it cannot start can be corrected. */
-    void keep(Desired own) {
+    /**
+     * Stores the first revision. Call this only once the node runs it, so that a file that fails to start can still be
+     * corrected.
+     */
+    void storeFirst(Desired own) {
         try {
             if (revision.isPresent() && files.list().isEmpty()) {
                 files.stage(revision.get());

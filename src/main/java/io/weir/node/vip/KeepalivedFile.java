@@ -27,7 +27,7 @@ public final class KeepalivedFile {
     private final Set<Path> fifos = new HashSet<>();
     private final Map<IpAddress, String> devices = new LinkedHashMap<>();
 
-    /** The value of each keyword, by instance; empty for a keyword without one. Those of global_defs are under "". */
+    /** The value of each keyword, by instance; empty for a keyword without a value. The key "" holds global_defs. */
     private final Map<String, Map<String, String>> keywords = new HashMap<>();
 
     private boolean isUnderstood = true;
@@ -52,7 +52,7 @@ public final class KeepalivedFile {
         }
     }
 
-    /** The file that a keepalived with these arguments reads. */
+    /** Returns the configuration file that keepalived reads when started with these arguments. */
     public static Path namedBy(List<String> arguments) {
         Matcher option =
                 Pattern.compile("(?m)^(?:--use-file[=\n]|-[nlDdPRG]*f\n?)(.+)").matcher(String.join("\n", arguments));
@@ -119,12 +119,12 @@ public final class KeepalivedFile {
         return Optional.ofNullable(keywords.getOrDefault(instance, Map.of()).get(keyword));
     }
 
-    /** Whether the script {@code weir-vips} moves the addresses that the file does not name. */
+    /** Whether the file uses the script {@code weir-vips}, which moves the addresses that the file does not list. */
     public boolean followsWeir() {
         return followsWeir;
     }
 
-    /** Whether a script asks Weir if it is ready, by {@code weir-ready}, {@code weir ready} or {@code /ready}. */
+    /** Whether a script checks Weir's readiness with {@code weir-ready}, {@code weir ready} or {@code /ready}. */
     public boolean tracksReadiness() {
         return tracksReadiness;
     }

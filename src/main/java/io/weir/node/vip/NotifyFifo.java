@@ -22,10 +22,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads keepalived's notify FIFO. Weir or keepalived creates the FIFO, whichever starts first. keepalived removes a
- * FIFO that it has created when it stops, and may create another one under the same name later. So the reader checks
- * every second whether the name still leads to the open FIFO. The FIFO is also opened for writing: otherwise the reader
- * would see its end while no keepalived runs.
+ * Reads keepalived's notify FIFO. Weir or keepalived creates the FIFO, whichever starts first. When keepalived stops,
+ * it removes a FIFO that it has created, and it may create another one at the same path later. So the path is checked
+ * every second against the inode of the open FIFO. The FIFO is also opened for writing, or the reader would get EOF
+ * while keepalived is not running.
  */
 final class NotifyFifo implements AutoCloseable {
 
@@ -36,24 +36,24 @@ final class NotifyFifo implements AutoCloseable {
 
     private final Path path;
     private final Consumer<String> lines;
-    private final Consumer<Boolean> looked;
+    private final Consumer<Boolean> onPoll;
     private final Thread reader;
     private final Thread watcher;
     private final CountDownLatch closed = new CountDownLatch(1);
     private volatile @Nullable Opened opened;
     private volatile Optional<String> trouble = Optional.empty();
 
-    /** @param inode of the FIFO when it was opened */
+    /** @param inode the FIFO's inode number at the time it was opened */
     private record Opened(FileChannel channel, Object inode) {}
 
     /**
-     * @param lines gets each line, on the reader's thread
-     * @param looked is told each second whether the FIFO cannot be read; must not throw
+     * @param lines receives each line, on the reader's thread
+     * @param onPoll called every second, with true if the FIFO cannot be read; must not throw
      */
-    NotifyFifo(Path path, Consumer<String> lines, Consumer<Boolean> looked) {
+    NotifyFifo(Path path, Consumer<String> lines, Consumer<Boolean> onPoll) {
         this.path = path;
         this.lines = lines;
-        this.looked = looked;
+        this.onPoll = onPoll;
         // A blocking read would occupy the carrier thread of a virtual thread.
         this.reader = Thread.ofPlatform().daemon().name("weir-vrrp").start(this::read);
         this.watcher = Thread.ofVirtual().name("weir-vrrp-watch").start(this::watch);
@@ -71,9 +71,9 @@ final class NotifyFifo implements AutoCloseable {
             } catch (ClosedChannelException replaced) {
                 continue;
             } catch (IOException failed) {
-                note(failed);
+                recordError(failed);
             }
-            if (closesMeanwhile()) {
+            if (sleepUnlessClosed()) {
                 return;
             }
         }
@@ -127,20 +127,20 @@ final class NotifyFifo implements AutoCloseable {
     }
 
     private void watch() {
-        while (!closesMeanwhile()) {
+        while (!sleepUnlessClosed()) {
             Opened now = opened;
             try {
                 if (now != null && !inode().equals(Optional.of(now.inode()))) {
                     now.channel().close();
                 }
             } catch (IOException failed) {
-                note(failed);
+                recordError(failed);
             }
-            looked.accept(trouble.isPresent());
+            onPoll.accept(trouble.isPresent());
         }
     }
 
-    private void note(IOException failed) {
+    private void recordError(IOException failed) {
         String user = System.getProperty("user.name", "?").replace("?", "USER"); // a user may have no name
         String why = failed instanceof AccessDeniedException
                 ? "this user may not open it, as when keepalived has made it: chown " + user + " " + path
@@ -158,8 +158,8 @@ final class NotifyFifo implements AutoCloseable {
         return closed.getCount() == 0;
     }
 
-    /** Waits until the time has come to look at the FIFO again. Returns whether it was closed before. */
-    private boolean closesMeanwhile() {
+    /** Sleeps for one poll interval. Returns true, possibly early, if this reader is closed. */
+    private boolean sleepUnlessClosed() {
         try {
             return closed.await(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException ended) {
@@ -168,7 +168,7 @@ final class NotifyFifo implements AutoCloseable {
         }
     }
 
-    /** Interrupts no thread: the reader may be storing what the last line said. */
+    /** Does not interrupt the threads, because the reader may be storing the role from the last line. */
     @Override
     public void close() {
         closed.countDown();

@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The VRRP roles in a file. Each line has the time since when, the role, and the VRRP instance. */
+/** Stores the VRRP roles in a file. Each line has the time of the last change, the role and the VRRP instance. */
 record RoleRecord(LineFile file) {
 
     private static final Pattern LINE = Pattern.compile("([0-9]{1,18}) ([A-Z]+) (.+)");
@@ -22,7 +22,7 @@ record RoleRecord(LineFile file) {
         file.tryWrite(lines, "the VRRP roles are not kept for the next start");
     }
 
-    /** Reads the roles. A missing file and lines that cannot be read count as none. */
+    /** Reads the roles. A missing file counts as empty, and malformed lines are skipped. */
     Map<String, VipRole> read() {
         Map<String, VipRole> roles = new HashMap<>();
         for (String text : file.text().split("\n")) {

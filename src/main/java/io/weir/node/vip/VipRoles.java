@@ -19,10 +19,10 @@ import java.util.regex.Pattern;
 final class VipRoles {
 
     /**
-     * A limit for the memory: anyone who can write to the FIFO can name new instances. Real configurations have far
+     * Bounds the memory use, because anyone who can write to the FIFO can add instances. Real configurations have far
      * fewer.
      */
-    private static final int INSTANCES = 256;
+    private static final int MAX_INSTANCES = 256;
 
     private static final Pattern LINE =
             Pattern.compile("(INSTANCE|GROUP) \"([^\"]{1,64})\" ([A-Z_]{1,32})( -?[0-9]{1,5})?");
@@ -34,7 +34,7 @@ final class VipRoles {
         return roles;
     }
 
-    /** How many lines could not be read. */
+    /** The number of lines that were malformed or exceeded the limit of instances. */
     long refused() {
         return refused;
     }
@@ -45,8 +45,8 @@ final class VipRoles {
     }
 
     /**
-     * Reads one line. Empty if no role changes. Lines of sync groups are ignored, because keepalived reports their
-     * instances, too.
+     * Processes one line, and returns the change of a role, if any. Lines of sync groups are ignored, because
+     * keepalived also reports their instances.
      */
     Optional<VipNotice> accept(String line, long now) {
         Matcher words = LINE.matcher(line);
@@ -61,7 +61,7 @@ final class VipRoles {
     Optional<VipNotice> reported(String instance, Told reported, long now) {
         VipRole before = roles.get(instance);
         if (before == null) {
-            if (roles.size() == INSTANCES) {
+            if (roles.size() == MAX_INSTANCES) {
                 countRefused();
                 return Optional.empty();
             }
@@ -80,7 +80,7 @@ final class VipRoles {
         return new VipNotice(instance, role, why);
     }
 
-    @SuppressWarnings("NonAtomicVolatileUpdate") // one thread takes lines
+    @SuppressWarnings("NonAtomicVolatileUpdate") // only one thread passes lines at a time
     private void countRefused() {
         refused++;
     }

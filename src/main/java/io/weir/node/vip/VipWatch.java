@@ -13,11 +13,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follows the VRRP roles that keepalived reports. keepalived reports a role only once, so the roles are also stored for
- * the next start of this node. What keepalived reports while no node runs waits in the FIFO.
+ * Tracks the VRRP roles that keepalived reports. keepalived reports each role only once, so the roles are also stored
+ * for the next start of this node. Reports that arrive while no node runs stay queued in the FIFO.
  *
- * <p>A keepalived that starts first may make a FIFO that this user cannot read, or find no directory for it. Until its
- * reports arrive, the roles are inferred. Those are not stored: the next start would take them for reports.
+ * <p>If keepalived starts first, it may create a FIFO that this user cannot read, or the FIFO's directory may not exist
+ * yet. Until reports arrive, the roles are inferred. Inferred roles are not stored, because the next start would
+ * mistake them for reports.
  */
 public final class VipWatch implements AutoCloseable {
 
@@ -30,10 +31,12 @@ public final class VipWatch implements AutoCloseable {
     private volatile Optional<NotifyFifo> fifo = Optional.empty();
     private Optional<Path> path = Optional.empty();
 
-    /** Whether the roles are keepalived's own reports. Changed under the lock of {@link #roles}. */
+    /**
+     * Whether the roles come from keepalived's reports and are not inferred. Changed under the lock of {@link #roles}.
+     */
     private volatile boolean isReported;
 
-    private volatile Optional<String> silence = Optional.empty();
+    private volatile Optional<String> missingReports = Optional.empty();
 
     /** Finds the roles without keepalived's reports. */
     public interface Inference {
@@ -58,8 +61,8 @@ public final class VipWatch implements AutoCloseable {
         path = wanted;
         roles.restore(wanted.isPresent() ? record.read() : Map.of());
         isReported = !roles.all().isEmpty();
-        silence = Optional.empty();
-        fifo = wanted.map(file -> new NotifyFifo(file, this::onLine, isDeaf -> infer(file, isDeaf)));
+        missingReports = Optional.empty();
+        fifo = wanted.map(file -> new NotifyFifo(file, this::onLine, isUnreadable -> infer(file, isUnreadable)));
     }
 
     /** Reads the roles that a stopped node has stored; none if there is no such file. */
@@ -72,14 +75,14 @@ public final class VipWatch implements AutoCloseable {
         return roles.all();
     }
 
-    /** Why keepalived's reports do not arrive; empty if nothing is known against it. */
+    /** Why keepalived's reports do not arrive; empty if no problem is known. */
     public Optional<String> trouble() {
-        return fifo.flatMap(NotifyFifo::trouble).or(() -> silence.filter(_ -> !isReported));
+        return fifo.flatMap(NotifyFifo::trouble).or(() -> missingReports.filter(_ -> !isReported));
     }
 
-    private void infer(Path file, boolean isDeaf) {
+    private void infer(Path file, boolean isUnreadable) {
         synchronized (roles) {
-            if (isDeaf && isReported) {
+            if (isUnreadable && isReported) {
                 isReported = false;
                 record.write(Map.of());
             }
@@ -88,7 +91,7 @@ public final class VipWatch implements AutoCloseable {
             }
             try {
                 Optional<Map<String, Told>> found = inference.roles(file);
-                silence = found.map(_ -> "keepalived runs and reports nothing at " + file
+                missingReports = found.map(_ -> "keepalived runs and reports nothing at " + file
                         + ": see that its vrrp_notify_fifo names that, then systemctl restart keepalived");
                 Map<String, Told> inferred = new TreeMap<>(found.orElse(Map.of()));
                 roles.all().keySet().forEach(instance -> inferred.putIfAbsent(instance, Told.STOP));

@@ -24,7 +24,7 @@ class BirdTest {
             new Session("leaf", "fe80::1%eth0", "active", List.of(), "Socket: Connection refused");
 
     @Test
-    void sessions_are_read_from_among_other_protocols() {
+    void parser_returns_bgp_sessions_and_skips_other_protocols() {
         assertThat(Bird.parse("""
                 Name       Proto      Table      State  Since         Info
                 vips_ipv4  Kernel     master4    up     10:00:00.000
@@ -47,7 +47,7 @@ class BirdTest {
     }
 
     @Test
-    void a_BIRD_that_is_absent_or_hangs_is_named_with_what_to_do(@TempDir Path directory) throws Exception {
+    void a_missing_or_hanging_BIRD_causes_an_error_with_advice(@TempDir Path directory) throws Exception {
         Path socket = directory.resolve("bird.ctl");
         assertThatThrownBy(() -> Bird.sessions(socket)).hasMessageEndingWith("systemctl restart bird");
         try (ServerSocketChannel silent = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
@@ -57,19 +57,19 @@ class BirdTest {
     }
 
     @Test
-    void a_session_that_is_down_and_VIPs_that_BIRD_keeps_to_itself_are_outages() {
+    void a_down_session_and_an_unexported_VIP_are_outages() {
         List<BgpStatus.Vip> one = List.of(new BgpStatus.Vip(IpAddress.parse("192.0.2.10"), Optional.empty()));
-        Session told = new Session("spine", "10.0.0.254", "established", Bird.hosts("""
+        Session exporting = new Session("spine", "10.0.0.254", "established", Bird.hosts("""
 Table master4:
 192.0.2.10/32        blackhole [vips_ipv4 10:00:00.000] * (10)
 10.0.0.0/8           blackhole [aggregate 10:00:00.000] * (200)
 2001:db8::/32        blackhole [aggregate 10:00:00.000] * (200)
 """), "");
 
-        assertThat(told.exported()).containsExactly("192.0.2.10");
-        assertThat(new BgpStatus(one, List.of(told), Optional.empty()).outages())
+        assertThat(exporting.exported()).containsExactly("192.0.2.10");
+        assertThat(new BgpStatus(one, List.of(exporting), Optional.empty()).outages())
                 .isEmpty();
-        assertThat(new BgpStatus(one, List.of(told, DOWN), Optional.empty()).outages())
+        assertThat(new BgpStatus(one, List.of(exporting, DOWN), Optional.empty()).outages())
                 .extracting(Outage::subject)
                 .containsExactly("leaf");
         for (List<Session> sessions : List.of(List.of(UP), List.<Session>of())) {

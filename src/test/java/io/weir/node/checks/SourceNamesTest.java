@@ -24,7 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The host names of source routes in the cache file. */
+/** Tests that the DNS cache file also covers the host names of source routes. */
 class SourceNamesTest {
 
     private static final Desired DESIRED = ConfigFile.parse("""
@@ -35,7 +35,7 @@ class SourceNamesTest {
     private Path directory;
 
     @Test
-    void a_source_has_its_last_addresses_after_a_start_without_dns() throws IOException {
+    void a_source_route_uses_its_cached_addresses_after_a_start_without_dns() throws IOException {
         Path cache = Files.writeString(directory.resolve("dns"), "web.test 10.0.0.7\n");
         List<Cidr> office = List.of(Cidr.parse("198.51.100.4/32"));
 

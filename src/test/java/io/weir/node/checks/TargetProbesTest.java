@@ -49,7 +49,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Uses servers on loopback addresses, a resolver with the test's records, a real engine, and a data path in memory. */
+/** Uses loopback servers, a fake resolver, a real engine and an in-memory data path. */
 class TargetProbesTest {
 
     private static final String LIVE = "127.0.0.1";
@@ -80,7 +80,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void a_target_that_refuses_loses_its_weight_and_is_told_of() throws Exception {
+    void a_target_that_refuses_connections_loses_its_weight_and_subscribers_are_notified() throws Exception {
         start(config(true, target(LIVE, 50, "") + target(DEAD, 50, "")));
         try (Subscription<HealthNotice> notices = loadBalancer.health().subscribe(16)) {
             await(() -> weights().equals(List.of(100, 0)));
@@ -127,7 +127,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void what_is_not_checked_any_more_has_its_weight_again() throws Exception {
+    void disabling_checks_restores_the_weight_of_an_unhealthy_target() throws Exception {
         start(config(true, target(LIVE, 50, "") + target(DEAD, 50, "")));
         await(() -> weights().equals(List.of(100, 0)));
 
@@ -142,7 +142,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void a_check_can_be_asked_for_out_of_turn_and_of_any_address() throws Exception {
+    void checks_can_run_on_demand_and_against_any_address() throws Exception {
         start(config(true, target(LIVE, 50, "") + target(DEAD, 50, "")));
 
         CheckResult result = loadBalancer
@@ -157,7 +157,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void the_operators_word_counts_more_than_the_checks_until_it_is_taken_back() throws Exception {
+    void forced_health_overrides_check_results_until_it_is_released() throws Exception {
         start(config(true, target(LIVE, 50, "") + target(DEAD, 50, "")));
         await(() -> weights().equals(List.of(100, 0)));
 
@@ -171,7 +171,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void a_name_follows_its_addresses_and_keeps_them_when_it_cannot_be_resolved() throws Exception {
+    void a_named_target_tracks_dns_and_keeps_its_addresses_when_a_lookup_fails() throws Exception {
         records.put("web.test", List.of("10.0.0.1", "10.0.0.2"));
         start(config(false, "{:host \"web.test\" :port 80 :weight 60 :dns-refresh-seconds 1}" + target(LIVE, 40, "")));
         assertThat(targets()).extracting(TargetStatus::weight).containsExactly(30, 30, 40);
@@ -198,7 +198,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void what_is_known_of_an_address_holds_when_a_later_answer_has_it_again() throws Exception {
+    void an_address_that_returns_in_dns_keeps_its_health_and_drain_state() throws Exception {
         String drained = "127.0.0.3";
         records.put("web.test", List.of(LIVE, DEAD, drained));
         start(config(true, "{:host \"web.test\" :port " + server.getLocalPort() + "}"));
@@ -220,7 +220,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void a_change_of_the_hosts_own_files_is_followed_before_the_next_refresh() throws Exception {
+    void a_change_of_the_local_resolver_files_triggers_an_immediate_lookup() throws Exception {
         AtomicInteger version = new AtomicInteger();
         records.put("web.test", List.of("10.0.0.1"));
         start(config(false, "{:host \"web.test\" :port 80 :dns-refresh-seconds 3600}"), new NameResolver() {
@@ -245,7 +245,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void an_optional_name_without_an_address_lets_the_node_start_and_serves_once_it_has_one() throws Exception {
+    void an_unresolved_optional_target_allows_the_start_and_is_used_once_resolved() throws Exception {
         start(config(false, "{:host \"web.test\" :port 80 :optional true}"));
         assertThat(targets().getFirst().endpoint()).isEmpty();
 
@@ -254,7 +254,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void a_name_without_an_address_stops_a_start_unless_an_earlier_process_knew_one() throws Exception {
+    void an_unresolved_target_fails_the_start_unless_its_address_is_cached() throws Exception {
         String target = "{:host \"web.test\" :port 80}";
         assertThatThrownBy(() -> start(config(false, target)))
                 .isInstanceOf(RefusedException.class)
@@ -267,7 +267,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void a_new_proxy_with_a_name_that_has_no_address_waits_for_one() throws Exception {
+    void an_unresolved_target_added_later_has_no_weight_until_it_resolves() throws Exception {
         start(config(false, target(LIVE, 100, "")));
         loadBalancer.apply(config(
                 false, "{:host \"late.test\" :port 80 :weight 60 :dns-refresh-seconds 1}" + target(LIVE, 40, "")));
@@ -326,7 +326,7 @@ class TargetProbesTest {
     private static void await(BooleanSupplier condition) {
         long deadline = System.nanoTime() + Duration.ofSeconds(20).toNanos();
         while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime()).as("waited in vain").isLessThan(deadline);
+            assertThat(System.nanoTime()).as("timed out").isLessThan(deadline);
             LockSupport.parkNanos(10_000_000);
         }
     }

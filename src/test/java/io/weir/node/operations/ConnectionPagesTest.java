@@ -106,7 +106,7 @@ class ConnectionPagesTest {
     }
 
     @Test
-    void two_hundred_pages_take_two_walks() {
+    void two_hundred_pages_need_only_two_table_scans() {
         track(IntStream.range(0, 20_000));
 
         assertThat(list(100)).isEqualTo(table.keySet().stream().sorted().toList());
@@ -114,7 +114,7 @@ class ConnectionPagesTest {
     }
 
     @Test
-    void all_are_listed_once_and_in_order_however_little_is_read_ahead() {
+    void all_connections_are_listed_once_and_in_order_with_any_read_ahead() {
         Seed.times(30, random -> {
             table.clear();
             for (int i = random.nextInt(600); i > 0; i--) {
@@ -129,7 +129,7 @@ class ConnectionPagesTest {
         });
     }
 
-    /** Few values, on both sides of the sign bit. */
+    /** Draws from a few values on both sides of the sign bit. */
     private static Flow.Peer peer(RandomGenerator random, boolean v6) {
         IpAddress address = v6
                 ? new IpAddress(IpAddress.Family.V6, random.nextLong(-1, 2), random.nextLong(-1, 2))
@@ -138,7 +138,7 @@ class ConnectionPagesTest {
     }
 
     @Test
-    void a_page_shows_its_connections_as_they_are_when_it_is_asked_for() {
+    void a_page_shows_the_current_state_of_its_connections() {
         track(IntStream.rangeClosed(1, 8));
         assertThat(ports(after(0, 2))).containsExactly(1, 2);
         table.remove(at(3));
@@ -153,7 +153,7 @@ class ConnectionPagesTest {
     }
 
     @Test
-    void a_new_list_has_the_connections_that_began_after_an_earlier_one() {
+    void a_new_listing_includes_connections_opened_since_an_earlier_listing() {
         track(IntStream.of(1, 2, 3, 5));
         after(1, 1);
         track(IntStream.of(4));
@@ -162,7 +162,7 @@ class ConnectionPagesTest {
     }
 
     @Test
-    void two_callers_in_step_do_not_take_each_others_listing_away() {
+    void two_callers_at_the_same_cursor_each_keep_their_own_listing() {
         track(IntStream.rangeClosed(1, 50));
         for (int port = 0; port < 50; port++) {
             assertThat(ports(after(port, 1))).containsExactly(port + 1).isEqualTo(ports(after(port, 1)));
@@ -171,7 +171,7 @@ class ConnectionPagesTest {
     }
 
     @Test
-    void a_listing_is_dropped_when_it_is_idle_or_the_oldest_of_five_and_its_cursor_still_works() {
+    void a_cursor_still_works_after_its_listing_was_evicted_or_expired() {
         track(IntStream.rangeClosed(1, 100));
         IntStream.of(10, 20, 30, 40, 50).forEach(port -> after(port, 1));
         assertThat(ports(after(21, 1))).containsExactly(22);

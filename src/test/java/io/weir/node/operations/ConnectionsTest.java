@@ -46,7 +46,7 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Connections and their statistics, over a flow table and events made up here. */
+/** Tests connections and their statistics with a fake flow table and fake events. */
 class ConnectionsTest {
 
     private static final Duration DEADLINE = Duration.ofSeconds(20);
@@ -159,14 +159,14 @@ class ConnectionsTest {
     }
 
     @Test
-    void totals_are_those_of_all_connections_each_way() {
+    void totals_sum_all_connections_in_each_direction() {
         track(1, 1);
         track(2, 2);
         assertThat(stats.connections()).isEqualTo(new ConnectionStats(2, 2, 20, 4, 400));
     }
 
     @Test
-    void traffic_verdicts_and_tables_are_those_of_the_data_path() {
+    void traffic_verdicts_and_table_sizes_come_from_the_data_path_counters() {
         counted.put(1, 3, 10);
         counted.connect(1, 1, 8, 3);
         engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
@@ -184,7 +184,7 @@ class ConnectionsTest {
     }
 
     @Test
-    void events_reach_a_subscriber_and_the_latencies_of_targets() throws Exception {
+    void flow_events_reach_subscribers_and_update_target_latencies() throws Exception {
         try (Subscription<FlowEvent> events = stats.subscribe(10)) {
             ring.add(new RawEvent(
                     System.nanoTime(),
@@ -204,7 +204,7 @@ class ConnectionsTest {
 
     @Test
     void statistics_are_switched_on_and_off() {
-        engine.tell(new Event.LinksChanged(Map.of())); // before it, nothing is applied
+        engine.tell(new Event.LinksChanged(Map.of())); // the engine applies nothing before this event
         operations.apply(new Desired(List.of(), Settings.DEFAULT));
         stats.enable(true);
         assertThat(operations.status().settings().map(Settings::statsEnabled)).contains(true);

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The API over a running engine thread, and a data path that only remembers. */
+/** Tests the Java API on a running engine with an in-memory data path. */
 class OperationsTest {
 
     private static final Source OFFICE = new Source.Host("office.example");
@@ -71,7 +71,7 @@ class OperationsTest {
     }
 
     @Test
-    void a_call_returns_when_the_data_path_has_it() {
+    void a_change_is_in_the_data_path_when_the_call_returns() {
         loadBalancer.proxies().add(proxy("api", 81));
 
         assertThat(memory.writes)
@@ -90,7 +90,7 @@ class OperationsTest {
     }
 
     @Test
-    void routes_come_and_go_also_by_host_name() {
+    void source_routes_can_be_added_and_removed_by_prefix_or_host_name() {
         Routes routes = loadBalancer.routes("web");
         routes.add(new SourceRoute(LAN, group("10.0.0.2"), true));
         routes.add(new SourceRoute(OFFICE, group("10.0.0.3"), false));
@@ -111,7 +111,7 @@ class OperationsTest {
     }
 
     @Test
-    void a_lookup_that_fails_takes_no_address_from_a_route_that_stands() {
+    void a_failed_lookup_keeps_the_address_of_an_existing_route() {
         loadBalancer.routes("web").add(new SourceRoute(OFFICE, group("10.0.0.3"), false));
         resolverAnswers.set(false);
 
@@ -141,7 +141,7 @@ class OperationsTest {
     }
 
     @Test
-    void interfaces_say_how_they_are_attached() {
+    void the_interface_list_shows_the_attach_mode() {
         loadBalancer.interfaces().attach(List.of("eth1"));
         loadBalancer.interfaces().detach(List.of("eth1"));
 
@@ -153,7 +153,7 @@ class OperationsTest {
     }
 
     @Test
-    void statistics_can_be_switched() {
+    void statistics_can_be_enabled() {
         loadBalancer.enableStatistics(true);
 
         assertThat(loadBalancer.status().settings())
@@ -162,7 +162,7 @@ class OperationsTest {
     }
 
     @Test
-    void what_cannot_be_is_refused_with_its_reason() {
+    void invalid_changes_are_refused_with_a_specific_reason() {
         assertRefused(Reason.DUPLICATE_NAME, () -> loadBalancer.proxies().add(proxy("web", 81)));
         assertRefused(Reason.LISTENER_CONFLICT, () -> loadBalancer.proxies().add(proxy("api", 80)));
         assertRefused(Reason.UNKNOWN_PROXY, () -> loadBalancer.proxies().remove("api"));
@@ -178,7 +178,7 @@ class OperationsTest {
     }
 
     @Test
-    void what_the_kernel_refuses_is_told_and_stays_wanted() {
+    void a_change_that_the_kernel_refuses_throws_but_stays_configured() {
         memory.refuses = _ -> true;
         memory.refusal = _ -> "no";
 
@@ -188,8 +188,8 @@ class OperationsTest {
     }
 
     @Test
-    void an_interrupted_caller_hears_so_and_stays_interrupted() {
-        memory.gate = new CountDownLatch(1); // so that it is not done before the caller waits
+    void an_interrupted_call_throws_and_keeps_the_interrupt_flag() {
+        memory.gate = new CountDownLatch(1); // blocks the engine, so that the caller has to wait
         Thread.currentThread().interrupt();
 
         assertThatThrownBy(() -> loadBalancer.proxies().add(proxy("api", 81)))
@@ -221,7 +221,7 @@ class OperationsTest {
     }
 
     @Test
-    void sni_routes_come_and_go_with_a_notice_and_their_targets_are_resolved() throws InterruptedException {
+    void adding_an_sni_route_resolves_its_targets_and_notifies_subscribers() throws InterruptedException {
         loadBalancer.proxies().add(proxy("api", 81));
         Target named =
                 new Target(new Destination.Named("office.example", 443, Duration.ofSeconds(30)), 100, Optional.empty());
@@ -245,7 +245,7 @@ class OperationsTest {
     }
 
     @Test
-    void more_sni_routes_than_have_room_are_refused_whole() {
+    void a_change_that_exceeds_the_sni_route_limit_is_refused_entirely() {
         Group group = group("10.0.0.2");
         List<SniRoute> routes = IntStream.range(1, SniRoute.MAX_ROUTES)
                 .mapToObj(i -> new SniRoute(i + ".example", group, false))

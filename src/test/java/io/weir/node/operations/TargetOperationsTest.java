@@ -35,12 +35,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What the operator does to single targets, over a running engine and a data path that counts what it is told. */
+/** Tests drains and circuits on a running engine, with a connection count that the test controls. */
 class TargetOperationsTest {
 
     private static final Endpoint FIRST = Endpoint.of("10.0.0.1", 80);
     private static final Endpoint SECOND = Endpoint.of("10.0.0.2", 80);
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private final AtomicLong connections = new AtomicLong(3);
     private final Engine engine = new Engine(new MemoryDataplane(), index -> connections.get(), TargetCounters.NONE);
@@ -59,7 +59,7 @@ class TargetOperationsTest {
     }
 
     @Test
-    void a_drain_ends_with_the_last_connection_and_its_target_stays_out_until_it_is_given_back() throws Exception {
+    void a_drain_completes_with_the_last_connection_and_the_weight_stays_zero_until_undrain() throws Exception {
         try (Subscription<DrainNotice> notices = loadBalancer.drains().subscribe(16);
                 Subscription<WeightsNotice> shares = loadBalancer.proxies().subscribe(16)) {
             Instant before = Instant.now();
@@ -76,11 +76,11 @@ class TargetOperationsTest {
             assertThat(ended.initial()).isEqualTo(3);
             assertThat(ended.current()).isZero();
             assertThat(ended.endedAt().orElseThrow()).isAfter(before);
-            assertThat(loadBalancer.drains().await(FIRST, PATIENCE))
+            assertThat(loadBalancer.drains().await(FIRST, TIMEOUT))
                     .extracting(DrainReport::state)
                     .containsExactly(State.COMPLETED);
             assertThat(weights("web")).containsExactly(0, 100);
-            assertThat(shares.next(PATIENCE)).contains(new WeightsNotice("web"));
+            assertThat(shares.next(TIMEOUT)).contains(new WeightsNotice("web"));
 
             loadBalancer.drains().undrain("web", FIRST);
             assertThat(weights("web")).containsExactly(50, 50);
@@ -91,7 +91,7 @@ class TargetOperationsTest {
     }
 
     @Test
-    void a_drain_without_a_proxy_is_one_in_each_and_ends_when_time_is_up() throws Exception {
+    void a_drain_without_a_proxy_applies_to_all_proxies_and_can_time_out() throws Exception {
         List<DrainReport> ended = loadBalancer
                 .drains()
                 .start(Optional.empty(), FIRST, Optional.of(Duration.ofMillis(1)))
@@ -103,7 +103,7 @@ class TargetOperationsTest {
     }
 
     @Test
-    void a_drain_that_is_cancelled_removed_or_cut_short_ends_for_who_waits() throws Exception {
+    void a_drain_future_completes_on_undrain_proxy_removal_or_shutdown() throws Exception {
         var cancelled = loadBalancer.drains().start("web", FIRST).toCompletableFuture();
         loadBalancer.drains().undrain("web", FIRST);
         assertThat(cancelled.get(20, TimeUnit.SECONDS).getFirst().state()).isEqualTo(State.CANCELLED);
@@ -120,8 +120,8 @@ class TargetOperationsTest {
     }
 
     @Test
-    void a_wait_for_a_drain_ends_with_the_patience() {
-        assertThat(loadBalancer.drains().await(FIRST, PATIENCE)).isEmpty();
+    void waiting_for_a_drain_returns_after_the_timeout() {
+        assertThat(loadBalancer.drains().await(FIRST, TIMEOUT)).isEmpty();
         loadBalancer.drains().start("web", FIRST);
         assertThat(loadBalancer.drains().await(FIRST, Duration.ofMillis(1)))
                 .extracting(DrainReport::state)
@@ -129,7 +129,7 @@ class TargetOperationsTest {
     }
 
     @Test
-    void a_circuit_is_opened_closed_and_reset_by_hand() {
+    void a_circuit_can_be_opened_closed_and_reset_manually() {
         try (Subscription<CircuitNotice> notices = loadBalancer.circuits().subscribe(16)) {
             loadBalancer.circuits().open(Optional.of("web"), FIRST);
             assertThat(weights("web")).containsExactly(0, 100);
@@ -151,7 +151,7 @@ class TargetOperationsTest {
     }
 
     @Test
-    void what_is_not_there_is_refused_by_name() {
+    void unknown_proxies_targets_and_names_are_refused_with_a_specific_reason() {
         Endpoint stranger = Endpoint.of("10.0.0.9", 80);
         assertRefused(Reason.UNKNOWN_TARGET, () -> loadBalancer.drains().start("web", stranger));
         assertRefused(Reason.UNKNOWN_PROXY, () -> loadBalancer.drains().start("none", FIRST));

@@ -86,7 +86,7 @@ class TrackedConnectionsTest {
     }
 
     @Test
-    void silent_connections_are_not_shown_or_counted_and_end_with_the_others() {
+    void silent_flows_are_not_listed_or_counted_but_can_be_ended() {
         track("192.0.2.9", 1, Protocol.TCP, Flow.State.ESTABLISHED, 1, 1);
         table.add(new TrackedFlows.TrackedFlow(table.getFirst().flow(), 1, 1, true));
         assertThat(connections.count()).isEqualTo(1);
@@ -102,7 +102,7 @@ class TrackedConnectionsTest {
     }
 
     @Test
-    void a_filter_keeps_what_agrees_with_everything_it_says() {
+    void a_filter_matches_connections_that_meet_all_its_criteria() {
         trackSome();
         Optional<String> any = Optional.empty();
         Optional<Cidr> anywhere = Optional.empty();
@@ -126,7 +126,7 @@ class TrackedConnectionsTest {
     }
 
     @Test
-    void pages_hold_every_connection_that_stays_once_whatever_comes_and_goes_between_them() {
+    void paging_lists_each_lasting_connection_once_while_the_table_changes() {
         for (int port = 1; port <= 100; port++) {
             track("192.0.2.9", port, Protocol.TCP, Flow.State.ESTABLISHED, 1, 1);
         }
@@ -148,7 +148,7 @@ class TrackedConnectionsTest {
     }
 
     @Test
-    void totals_add_up_what_the_filter_keeps() {
+    void totals_sum_the_matching_connections() {
         trackSome();
         assertThat(connections.totals(ALL))
                 .isEqualTo(new Connections.Totals(
@@ -156,7 +156,7 @@ class TrackedConnectionsTest {
     }
 
     @Test
-    void what_the_filter_keeps_is_ended() {
+    void end_affects_only_the_matching_connections() {
         for (int port = 1; port <= 3000; port++) {
             track("192.0.2.9", port, port % 2 == 0 ? Protocol.TCP : Protocol.UDP, Flow.State.ESTABLISHED, 1, 1);
         }
@@ -168,13 +168,13 @@ class TrackedConnectionsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"192.0.2.9:0,192.0.2.80:80,udp", "[2001:db8::9]:65535,[2001:db8::80]:80,tcp"})
-    void a_place_is_written_and_read(String text) {
+    void a_cursor_round_trips_through_its_text(String text) {
         assertThat(Cursor.parse(text)).hasToString(text);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "tcp", "a:1,b:2,tcp", "192.0.2.9:1,192.0.2.80:80,icmp", "192.0.2.9,192.0.2.80,tcp"})
-    void a_place_that_is_none_is_refused(String text) {
+    void a_malformed_cursor_is_refused(String text) {
         assertThatThrownBy(() -> Cursor.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("is no place in the list of connections");

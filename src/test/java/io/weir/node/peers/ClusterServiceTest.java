@@ -17,13 +17,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two nodes on loopback addresses of their own. */
+/** Runs two nodes on separate loopback addresses. */
 @Tag("cluster")
 class ClusterServiceTest {
 
     private static final int PORT = 7946;
 
-    /** Other tests on this machine have another net. */
+    /** A random subnet, so that concurrent tests on this machine do not collide. */
     private final String net = "127." + ThreadLocalRandom.current().nextInt(1, 250) + "."
             + ThreadLocalRandom.current().nextInt(250) + ".";
 
@@ -31,16 +31,15 @@ class ClusterServiceTest {
     private Path folder;
 
     @Test
-    void a_node_whose_name_another_one_had_before_it_is_not_ready_and_says_why() {
+    void a_node_with_a_duplicate_name_is_not_ready_and_reports_why() {
         try (ClusterService one = node(1);
                 ClusterService other = node(2)) {
             one.membership().start();
             other.membership().start();
-            // Starts within seconds of each other are told apart by their ids: either may be the one.
+            // For nodes that start within seconds of each other, the IDs break the tie, so either node may be excluded.
             Await.until(
-                    "one of them takes no part",
-                    () -> outside(one, other).findAny().isPresent());
-            assertThat(outside(one, other).map(ClusterService::behind))
+                    "one node is excluded", () -> excluded(one, other).findAny().isPresent());
+            assertThat(excluded(one, other).map(ClusterService::behind))
                     .singleElement()
                     .satisfies(why -> assertThat(why)
                             .hasValueSatisfying(
@@ -48,7 +47,7 @@ class ClusterServiceTest {
         }
     }
 
-    private static Stream<ClusterService> outside(ClusterService... nodes) {
+    private static Stream<ClusterService> excluded(ClusterService... nodes) {
         return Stream.of(nodes).filter(node -> node.exclusion().isPresent());
     }
 

@@ -26,9 +26,9 @@ class FlowEventAdapterTest {
     private final List<FlowRecord> opened = new ArrayList<>();
     private final List<FlowRecord> changed = new ArrayList<>();
     private final List<FlowRecord> closed = new ArrayList<>();
-    private final FlowEventAdapter adapter = new FlowEventAdapter(new Heard());
+    private final FlowEventAdapter adapter = new FlowEventAdapter(new Recorder());
 
-    private final class Heard implements FlowListener {
+    private final class Recorder implements FlowListener {
         @Override
         public void opened(FlowRecord flow, long nanos) {
             opened.add(flow);
@@ -54,9 +54,9 @@ class FlowEventAdapterTest {
                 Instant.EPOCH, connection, Duration.ofSeconds(3), new Flow.Totals(0, 0, 0, 0), FlowEvent.Ending.FIN);
     }
 
-    /** The flow table has no zones, and events and walks must yield the same flow. */
+    /** The flow table has no zones, and events and table scans must yield the same flow. */
     @Test
-    void a_flow_is_told_without_the_zone_of_its_target() {
+    void a_flow_is_replicated_without_the_zone_of_its_target() {
         Connection connection = to(Optional.of(Endpoint.of("fe80::2%eth0", 8080)));
         adapter.seen(new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty()), at(1));
         adapter.seen(closing(connection), at(2));
@@ -86,7 +86,7 @@ class FlowEventAdapterTest {
 
     /** Peers use the age to distinguish two connections of the same client port. */
     @Test
-    void a_flow_that_a_peer_carried_is_told_with_the_age_it_had_there() {
+    void a_flow_taken_over_from_a_peer_is_replicated_with_its_original_age() {
         Connection connection = to(Optional.of(Endpoint.of("fe80::2", 8080)));
         adapter.seen(
                 new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty(), true, Duration.ofMinutes(7)), at(1));
@@ -95,7 +95,7 @@ class FlowEventAdapterTest {
 
     /** Flows of a removed proxy stay open until they end. */
     @Test
-    void a_flow_of_a_proxy_that_was_removed_is_told_without_a_name() {
+    void a_flow_of_a_removed_proxy_is_replicated_with_an_empty_proxy_name() {
         Connection connection =
                 new Connection(Protocol.TCP, CLIENT, VIP, Optional.empty(), Optional.of(Endpoint.of("10.0.0.1", 8080)));
         adapter.seen(closing(connection), at(1));
@@ -103,13 +103,13 @@ class FlowEventAdapterTest {
     }
 
     @Test
-    void a_flow_whose_target_is_forgotten_is_left_to_the_next_walk() {
+    void an_event_of_a_flow_with_an_unknown_target_is_skipped() {
         adapter.seen(new FlowEvent.Opened(Instant.EPOCH, to(Optional.empty()), Optional.empty()), at(1));
         assertThat(opened).isEmpty();
     }
 
     @Test
-    void a_spliced_flow_is_told_with_its_splice() {
+    void a_spliced_flow_is_replicated_with_its_splice_data() {
         Optional<Flow.Splice> splice = Optional.of(new Flow.Splice(-7, 8));
         Connection connection = new Connection(
                 Protocol.TCP, CLIENT, VIP, Optional.of("web"), Optional.of(Endpoint.of("fe80::2", 8080)), splice);
@@ -117,7 +117,7 @@ class FlowEventAdapterTest {
         assertThat(opened).extracting(FlowRecord::splice).containsExactly(splice);
     }
 
-    /** The adapter takes only the time and the mode from it. */
+    /** The adapter reads only the time and the forwarding mode from a raw event. */
     private static RawEvent at(long nanos) {
         Flow.Peer any = new Flow.Peer(IpAddress.parse("192.0.2.1"), 1);
         return new RawEvent(

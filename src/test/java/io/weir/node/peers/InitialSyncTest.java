@@ -9,62 +9,62 @@ class InitialSyncTest {
 
     private long now = 7;
     private long progress;
-    private Optional<String> outside = Optional.empty();
+    private Optional<String> exclusion = Optional.empty();
     private Optional<String> missing = Optional.of("the connections of lb-2 are not drawn yet");
 
     private InitialSync started(boolean resumed) {
-        return new InitialSync(resumed, () -> now, () -> outside, () -> missing, () -> progress);
+        return new InitialSync(resumed, () -> now, () -> exclusion, () -> missing, () -> progress);
     }
 
     @Test
-    void a_node_waits_until_it_knows_all_of_its_peers_and_for_nobody_who_comes_later() {
-        InitialSync young = started(false);
-        assertThat(young.behind()).hasValue("the connections of lb-2 are not drawn yet");
+    void a_node_waits_for_its_initial_peers_but_not_for_peers_that_join_later() {
+        InitialSync sync = started(false);
+        assertThat(sync.behind()).hasValue("the connections of lb-2 are not drawn yet");
         missing = Optional.empty();
-        assertThat(young.behind()).isEmpty();
+        assertThat(sync.behind()).isEmpty();
         missing = Optional.of("the connections of lb-3 are not drawn yet");
-        assertThat(young.behind()).isEmpty();
+        assertThat(sync.behind()).isEmpty();
     }
 
     @Test
-    void a_silent_peer_does_not_keep_a_node_from_being_ready() {
-        InitialSync young = started(false);
-        now += InitialSync.PATIENCE.toNanos() - 1;
-        assertThat(young.behind()).isPresent();
+    void a_node_becomes_ready_after_the_timeout_if_a_peer_sends_nothing() {
+        InitialSync sync = started(false);
+        now += InitialSync.STALL_TIMEOUT.toNanos() - 1;
+        assertThat(sync.behind()).isPresent();
         now++;
-        assertThat(young.behind()).isEmpty();
+        assertThat(sync.behind()).isEmpty();
     }
 
     @Test
-    void a_node_that_takes_no_part_is_not_ready_however_long_that_lasts_unless_it_was_ready_before() {
-        InitialSync young = started(false);
+    void exclusion_blocks_a_starting_node_without_a_timeout_but_not_a_ready_node() {
+        InitialSync sync = started(false);
         missing = Optional.empty();
-        outside = Optional.of("another has its name");
-        now += 2 * InitialSync.PATIENCE.toNanos();
-        assertThat(young.behind()).hasValue("this node takes no part in the cluster: another has its name");
+        exclusion = Optional.of("another has its name");
+        now += 2 * InitialSync.STALL_TIMEOUT.toNanos();
+        assertThat(sync.behind()).hasValue("this node takes no part in the cluster: another has its name");
         assertThat(started(true).behind()).isEmpty();
-        outside = Optional.empty();
-        assertThat(young.behind()).isEmpty();
-        outside = Optional.of("another has its name");
-        assertThat(young.behind()).isEmpty();
+        exclusion = Optional.empty();
+        assertThat(sync.behind()).isEmpty();
+        exclusion = Optional.of("another has its name");
+        assertThat(sync.behind()).isEmpty();
     }
 
     @Test
-    void a_node_that_goes_on_over_a_data_path_that_was_in_sync_waits_for_nobody() {
+    void a_node_that_resumes_a_synchronised_data_path_is_ready_immediately() {
         assertThat(started(true).behind()).isEmpty();
     }
 
     @Test
-    void a_node_is_not_ready_while_connections_arrive_and_its_patience_begins_with_the_last() {
-        InitialSync young = started(false);
+    void each_received_connection_restarts_the_timeout() {
+        InitialSync sync = started(false);
         for (int i = 0; i < 100; i++) {
-            now += InitialSync.PATIENCE.toNanos() - 1;
+            now += InitialSync.STALL_TIMEOUT.toNanos() - 1;
             progress++;
-            assertThat(young.behind()).isPresent();
+            assertThat(sync.behind()).isPresent();
         }
-        now += InitialSync.PATIENCE.toNanos() - 1;
-        assertThat(young.behind()).isPresent();
+        now += InitialSync.STALL_TIMEOUT.toNanos() - 1;
+        assertThat(sync.behind()).isPresent();
         now++;
-        assertThat(young.behind()).isEmpty();
+        assertThat(sync.behind()).isEmpty();
     }
 }

@@ -24,11 +24,11 @@ class ListUpdateTest {
     @TempDir
     Path directory;
 
-    /** Reloads on lb-1 a list that the given node loaded at the given time. */
+    /** Simulates a reload on lb-1 of a list that the given node loaded at the given time. */
     private ListUpdate reload(Path file, String node, long time) {
-        Prefixes inForce = Prefixes.of(List.of(Cidr.parse("10.0.0.0/8")), file);
-        String text = StoredList.attach("", List.of(StoredList.of(inForce, node, time)));
-        return ListUpdate.read(text, Map.of(file, inForce), Optional.of(directory), "lb-1");
+        Prefixes active = Prefixes.of(List.of(Cidr.parse("10.0.0.0/8")), file);
+        String text = StoredList.attach("", List.of(StoredList.of(active, node, time)));
+        return ListUpdate.read(text, Map.of(file, active), Optional.of(directory), "lb-1");
     }
 
     @Test

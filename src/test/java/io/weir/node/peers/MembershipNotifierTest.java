@@ -39,7 +39,7 @@ class MembershipNotifierTest {
 
     @ParameterizedTest
     @MethodSource("events")
-    void what_befalls_a_node_is_told_as_what_it_is(MembershipEvent event, MemberChange change, String detail) {
+    void each_membership_event_maps_to_its_notice(MembershipEvent event, MemberChange change, String detail) {
         assertThat(MembershipNotifier.notice(event)).isEqualTo(new MemberNotice(NODE, change, detail));
     }
 }

@@ -24,7 +24,7 @@ class PeerReadinessTest {
     }
 
     @Test
-    void a_starting_node_waits_for_connections_that_a_peer_holds_for_a_node_that_it_does_not_hear() {
+    void a_peer_that_holds_connections_of_an_absent_node_is_detected() {
         ReplicationStatus.Peer inSync = new ReplicationStatus.Peer(true, true, true, 0, 0, 0, 0, 0, 0, 0, 0, 0);
         ReplicationStatus flows = new ReplicationStatus(
                 Map.of(TWO, inSync, THREE, inSync), true, 0, 0, 9, 0, Duration.ZERO, Duration.ZERO, 0, 0);

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The revision and lists that a node starts with after files were lost or damaged. */
+/** Tests which revision and lists a node starts with after files were lost or damaged. */
 class StoredRevisionsTest {
 
     private static final Cidr STAFF = Cidr.parse("198.51.100.0/24");
@@ -53,7 +53,7 @@ class StoredRevisionsTest {
         revisions = directory.resolve("revisions");
         kept = new StoredClientLists(directory.resolve("lists"));
         StoredRevisions first = start(false);
-        first.keep(first.desired());
+        first.storeFirst(first.desired());
         files = first.files();
     }
 
@@ -108,7 +108,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void a_revision_of_an_earlier_version_needs_the_file_or_the_kept_list() throws IOException {
+    void a_revision_of_an_earlier_version_needs_the_list_file_or_its_saved_copy() throws IOException {
         store(allowing, 0);
         assertThat(allowed(start(false))).containsExactly(STAFF);
         kept.write(List.of(PrefixFiles.read(list)));
@@ -171,7 +171,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void a_lost_directory_is_survived_until_a_reboot_and_then_stops_the_start() throws IOException {
+    void a_lost_revision_directory_fails_the_start_only_after_a_reboot() throws IOException {
         Revision running = runWithList();
         Files.move(revisions, directory.resolve("gone"));
 
@@ -214,7 +214,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void names_need_no_address_if_the_timer_has_expired_while_the_node_was_down() throws IOException {
+    void host_names_are_optional_if_the_confirm_timer_expired_while_the_node_was_down() throws IOException {
         Revision good = run("{" + proxies("").replace("10.0.0.1", "old.example") + "}");
         assertThat(start(false).optionalHosts()).isEmpty();
         Revision unconfirmed = store("{" + proxies("") + "}", 60);

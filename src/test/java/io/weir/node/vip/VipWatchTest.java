@@ -32,7 +32,7 @@ class VipWatchTest {
 
     private Path fifo;
     private volatile Optional<Map<String, VipRole.Told>> inferred = Optional.empty();
-    private final List<String> told = new CopyOnWriteArrayList<>();
+    private final List<String> changes = new CopyOnWriteArrayList<>();
 
     @BeforeEach
     void name() {
@@ -40,21 +40,21 @@ class VipWatchTest {
     }
 
     @Test
-    void roles_are_what_keepalived_says_and_each_change_is_told() throws Exception {
+    void roles_follow_keepalived_reports_and_each_change_reaches_the_listener() throws Exception {
         try (VipWatch watch = watch();
                 FileChannel keepalived = keepalived()) {
-            say(
+            send(
                     keepalived,
                     "GROUP \"weir\" BACKUP 0",
                     "INSTANCE \"clients\" BACKUP 100",
                     "INSTANCE \"backends\" BACKUP 100");
             awaitRoles(watch, "{backends=backup, clients=backup}");
-            say(keepalived, "INSTANCE \"clients\" MASTER 100", "INSTANCE \"clients\" MASTER_RX_LOWER_PRI 100");
+            send(keepalived, "INSTANCE \"clients\" MASTER 100", "INSTANCE \"clients\" MASTER_RX_LOWER_PRI 100");
             awaitRoles(watch, "{backends=backup, clients=master}");
-            say(keepalived, "INSTANCE \"clients\" FAULT 100", "INSTANCE \"backends\" STOP 100");
+            send(keepalived, "INSTANCE \"clients\" FAULT 100", "INSTANCE \"backends\" STOP 100");
             awaitRoles(watch, "{backends=stopped, clients=fault}");
         }
-        assertThat(told)
+        assertThat(changes)
                 .containsExactly(
                         "clients backup ",
                         "backends backup ",
@@ -64,15 +64,15 @@ class VipWatchTest {
     }
 
     @Test
-    void garbage_changes_nothing_and_what_follows_it_is_heard() throws Exception {
+    void malformed_lines_are_ignored_and_later_lines_are_processed() throws Exception {
         try (VipWatch watch = watch();
                 FileChannel keepalived = keepalived()) {
-            say(keepalived, "INSTANCE \"clients\" MASTER 100");
+            send(keepalived, "INSTANCE \"clients\" MASTER 100");
             awaitRoles(watch, "{clients=master}");
             byte[] noise = new byte[20_000];
             new Random(1).nextBytes(noise);
             keepalived.write(ByteBuffer.wrap(noise));
-            say(
+            send(
                     keepalived,
                     "",
                     "INSTANCE \"clients\" SLEEPING 100",
@@ -86,30 +86,30 @@ class VipWatchTest {
 
     /** keepalived removes a FIFO that it has made. */
     @Test
-    void a_FIFO_that_is_made_anew_is_read() throws Exception {
+    void a_recreated_FIFO_is_reopened() throws Exception {
         Files.createDirectories(fifo.getParent());
         Run.command("mkfifo", fifo.toString());
         try (VipWatch watch = watch()) {
             try (FileChannel keepalived = keepalived()) {
-                say(keepalived, "INSTANCE \"clients\" MASTER 100", "INSTANCE \"clients\" STOP 100");
+                send(keepalived, "INSTANCE \"clients\" MASTER 100", "INSTANCE \"clients\" STOP 100");
                 awaitRoles(watch, "{clients=stopped}");
             }
             Files.delete(fifo);
             try (FileChannel keepalived = keepalived()) {
-                say(keepalived, "INSTANCE \"clients\" BACKUP 100");
+                send(keepalived, "INSTANCE \"clients\" BACKUP 100");
                 awaitRoles(watch, "{clients=backup}");
             }
         }
     }
 
     @Test
-    void roles_outlive_the_node_with_what_was_said_meanwhile() throws Exception {
+    void a_restart_restores_the_roles_and_applies_queued_reports() throws Exception {
         try (FileChannel keepalived = keepalived()) {
             try (VipWatch watch = watch()) {
-                say(keepalived, "INSTANCE \"clients\" BACKUP 100", "INSTANCE \"backends\" BACKUP 100");
+                send(keepalived, "INSTANCE \"clients\" BACKUP 100", "INSTANCE \"backends\" BACKUP 100");
                 awaitRoles(watch, "{backends=backup, clients=backup}");
             }
-            say(keepalived, "INSTANCE \"clients\" MASTER 100");
+            send(keepalived, "INSTANCE \"clients\" MASTER 100");
             try (VipWatch watch = watch()) {
                 awaitRoles(watch, "{backends=backup, clients=master}");
             }
@@ -117,7 +117,7 @@ class VipWatchTest {
     }
 
     @Test
-    void what_keepalived_says_while_the_node_stops_is_not_lost() throws Exception {
+    void a_report_that_arrives_during_shutdown_is_not_lost() throws Exception {
         CountDownLatch first = new CountDownLatch(1);
         CompletableFuture<Void> closing = new CompletableFuture<>();
         VipWatch stopping = new VipWatch(RuntimeFile.ROLES.at(directory.resolve("record")), _ -> inferred, _ -> {
@@ -126,7 +126,7 @@ class VipWatchTest {
         });
         try (FileChannel keepalived = keepalived()) {
             stopping.listen(Optional.of(fifo));
-            say(keepalived, "INSTANCE \"clients\" MASTER 100\nINSTANCE \"backends\" MASTER 100");
+            send(keepalived, "INSTANCE \"clients\" MASTER 100\nINSTANCE \"backends\" MASTER 100");
             first.await();
             Thread stop = Thread.ofPlatform().start(stopping::close);
             Await.until("it waits for its reader", () -> stop.getState() == Thread.State.WAITING);
@@ -139,14 +139,14 @@ class VipWatchTest {
     }
 
     @Test
-    void another_file_in_its_place_is_left_alone_and_listened_past_once_it_is_gone() throws Exception {
+    void a_regular_file_at_the_FIFO_path_is_untouched_and_reading_starts_once_it_is_removed() throws Exception {
         Files.createDirectories(fifo.getParent());
         Files.writeString(fifo, "mine");
         try (VipWatch watch = watch()) {
             assertThat(Files.readString(fifo)).isEqualTo("mine");
             Files.delete(fifo);
             try (FileChannel keepalived = keepalived()) {
-                say(keepalived, "INSTANCE \"clients\" MASTER 100");
+                send(keepalived, "INSTANCE \"clients\" MASTER 100");
                 awaitRoles(watch, "{clients=master}");
             }
         }
@@ -162,7 +162,7 @@ class VipWatchTest {
             assertThat(VipWatch.lastKnown(RuntimeFile.ROLES.at(directory.resolve("record"))))
                     .isEmpty();
 
-            say(keepalived, "INSTANCE \"clients\" MASTER 100");
+            send(keepalived, "INSTANCE \"clients\" MASTER 100");
             Await.until(
                     "the report is stored",
                     () -> text(VipWatch.lastKnown(RuntimeFile.ROLES.at(directory.resolve("record"))))
@@ -186,7 +186,7 @@ class VipWatchTest {
         VipWatch watch = new VipWatch(
                 RuntimeFile.ROLES.at(directory.resolve("record")),
                 _ -> inferred,
-                notice -> told.add(notice.instance() + " " + notice.role().word() + " " + notice.why()));
+                notice -> changes.add(notice.instance() + " " + notice.role().word() + " " + notice.why()));
         watch.listen(Optional.of(fifo));
         return watch;
     }
@@ -198,7 +198,7 @@ class VipWatchTest {
         return FileChannel.open(fifo, StandardOpenOption.READ, StandardOpenOption.WRITE);
     }
 
-    private static void say(FileChannel keepalived, String... lines) throws IOException {
+    private static void send(FileChannel keepalived, String... lines) throws IOException {
         for (String line : lines) {
             keepalived.write(ByteBuffer.wrap((line + "\n").getBytes(StandardCharsets.UTF_8)));
         }
