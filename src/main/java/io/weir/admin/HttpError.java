@@ -56,6 +56,10 @@ public final class HttpError extends RuntimeException {
         return code;
     }
 
+    public HttpError withHeader(String name, String value) {
+        return new HttpError(status, code, String.valueOf(getMessage()), details, Map.of(name, value));
+    }
+
     public Map<String, String> headers() {
         return headers;
     }

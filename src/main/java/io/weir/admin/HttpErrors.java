@@ -10,7 +10,6 @@ import io.weir.model.Endpoint;
 import io.weir.model.Spelling;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
@@ -64,7 +63,7 @@ public final class HttpErrors {
     }
 
     public static HttpError unavailable(String code, String message) {
-        return new HttpError(503, code, message, List.of(), Map.of("Retry-After", "1"));
+        return new HttpError(503, code, message).withHeader("Retry-After", "1");
     }
 
     private static HttpError broken(Exception failed) {

@@ -6,10 +6,13 @@ import io.weir.api.Operations;
 import io.weir.api.Persistence;
 import io.weir.api.Stats;
 import io.weir.engine.Notice;
+import io.weir.engine.RefusedException;
+import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.BgpStatus;
 import io.weir.model.Change;
 import io.weir.model.IpAddress;
 import io.weir.model.Outage;
+import io.weir.model.Settings;
 import io.weir.model.SourceRoute.Source;
 import io.weir.model.SourceUse;
 import io.weir.model.Subscription;
@@ -72,6 +75,16 @@ public record ManagedNode(
         Predicate<IpAddress> isOwn,
         RefusedCalls refused,
         String version) {
+
+    /** The current settings, whose defaults apply to new parts of the configuration. */
+    public Settings settings() {
+        return operations.status().settings().orElse(Settings.DEFAULT);
+    }
+
+    /** Finds a proxy or refuses the request. Handlers call this first, to report an unknown proxy before body errors. */
+    public ProxyStatus proxy(String name) {
+        return operations.proxies().find(name).orElseThrow(() -> RefusedException.unknownProxy(name));
+    }
 
     /** Changes one weight atomically, so that concurrent changes to the group are preserved. */
     @FunctionalInterface

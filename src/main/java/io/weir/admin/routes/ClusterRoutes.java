@@ -12,7 +12,6 @@ import io.weir.api.SyncResult;
 import io.weir.model.ControlPlane;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
-import io.weir.model.Settings;
 import io.weir.policy.Decision;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,24 +22,15 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /** The cluster. */
-final class ClusterRoutes {
+record ClusterRoutes(ManagedNode node, Cluster cluster) {
 
     private static final List<String> FACTS =
             List.of("healthy", "unhealthy", "unchecked", "circuit-open", "circuit-closed", "drained", "undrained");
 
-    private final ManagedNode node;
-    private final Cluster cluster;
-
-    ClusterRoutes(ManagedNode node) {
-        this.node = node;
-        this.cluster = node.cluster();
-    }
-
     List<Route> routes() {
         return List.of(
                 Route.get("cluster/status", "How the node stands among its peers")
-                        .answers(Shape.of(ClusterView.class))
-                        .by(request -> RouteResponse.ok(ClusterViews.status(cluster))),
+                        .returns(ClusterView.class, _ -> ClusterViews.status(cluster)),
                 Route.get("cluster/nodes", "All nodes of the cluster, by id")
                         .answers(new Shape.MapOf(Shape.of(ClusterNodeView.class)))
                         .by(request -> RouteResponse.ok(ClusterViews.nodes(cluster))),
@@ -50,8 +40,7 @@ final class ClusterRoutes {
                         .with("node", "its name or id")
                         .by(this::forget),
                 Route.get("cluster/sync", "Whether facts and connections of the peers are known here")
-                        .answers(Shape.of(ClusterSyncView.class))
-                        .by(request -> RouteResponse.ok(ClusterViews.sync(cluster.status()))),
+                        .returns(ClusterSyncView.class, _ -> ClusterViews.sync(cluster.status())),
                 Route.post(
                                 "cluster/sync",
                                 "Exchange facts and compare connections with all peers now, and wait until all agree")
@@ -91,7 +80,7 @@ final class ClusterRoutes {
         Optional<Duration> timeout = fields.whole("timeout-ms", 1_000, ControlPlane.Drains.MAX_TIMEOUT_MS)
                 .map(Duration::ofMillis);
         fields.close();
-        ProxyRoutes.require(node, proxy);
+        node.proxy(proxy);
         ProxyTarget target = new ProxyTarget(proxy, TargetRoutes.target(text));
         cluster.broadcast(
                 switch (fact) {
@@ -100,21 +89,15 @@ final class ClusterRoutes {
                     case "unchecked" -> new Decision.Unchecked(target);
                     case "circuit-open" -> new Decision.Opened(target, true, why);
                     case "circuit-closed" -> new Decision.Closed(target);
-                    case "drained" -> new Decision.Drained(target, timeout.orElseGet(this::drainTimeout));
+                    case "drained" ->
+                        new Decision.Drained(
+                                target,
+                                timeout.orElse(
+                                        node.settings().control().drains().timeout()));
                     default -> new Decision.Undrained(target);
                 });
         return RouteResponse.done("all nodes are told that " + target.endpoint() + " of " + proxy + " is " + fact)
                 .about(target + " is " + fact);
-    }
-
-    private Duration drainTimeout() {
-        return node.operations()
-                .status()
-                .settings()
-                .orElse(Settings.DEFAULT)
-                .control()
-                .drains()
-                .timeout();
     }
 
     /** Nodes that died without leaving. */

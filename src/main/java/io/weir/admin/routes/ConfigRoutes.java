@@ -52,14 +52,14 @@ public final class ConfigRoutes {
     private static List<Route> of(ManagedNode.Reload reload) {
         return List.of(
                 Route.post("reload", "Read the configuration file again and apply it, whole or not at all")
-                        .query(DRY_RUN, "only say what would change", Shape.of(boolean.class))
+                        .query(DRY_RUN, "only say what would change", boolean.class)
                         .answers(Shape.of(ReloadView.class))
                         .by(request -> {
                             request.admitReload();
                             return answer(reload.file(request.flag(DRY_RUN)));
                         }),
                 Route.post("config", "Apply a whole configuration, as GET prints it, until the file is read again")
-                        .query(DRY_RUN, "only say what would change", Shape.of(boolean.class))
+                        .query(DRY_RUN, "only say what would change", boolean.class)
                         .takes(Shape.config("Configuration"))
                         .answers(Shape.of(ReloadView.class))
                         .by(request -> {

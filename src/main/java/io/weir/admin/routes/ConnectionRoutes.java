@@ -5,9 +5,7 @@ import io.weir.admin.HttpError;
 import io.weir.admin.HttpErrors;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.routes.Route.Access;
-import io.weir.api.Connections;
 import io.weir.model.Cidr;
-import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
 import io.weir.model.TargetName;
@@ -26,26 +24,15 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** The connections in the flow table. An answer may walk the whole table, so only one request is handled at a time. */
-public final class ConnectionRoutes {
+public record ConnectionRoutes(ManagedNode node) {
 
     private static final int PAGE = 100;
     private static final int LARGEST_PAGE = 1000;
-
-    private final ManagedNode node;
-    private final Connections connections;
-    private final ReentrantLock walking = new ReentrantLock();
-
-    ConnectionRoutes(ManagedNode node) {
-        this.node = node;
-        this.connections = node.connections();
-    }
 
     /**
      * @param proxy null if it was removed
@@ -134,60 +121,43 @@ public final class ConnectionRoutes {
     List<Route> routes() {
         return List.of(
                 filtered(Route.get("connections", "Connections, a page at a time"))
-                        .query("limit", "1 to " + LARGEST_PAGE + ", " + PAGE + " without it", Shape.of(int.class))
-                        .query("after", "next of the page before", Shape.of(String.class))
-                        .answers(Shape.of(PageView.class))
-                        .by(this::page),
+                        .query("limit", "1 to " + LARGEST_PAGE + ", " + PAGE + " without it", int.class)
+                        .query("after", "next of the page before")
+                        .returns(PageView.class, this::page),
                 filtered(Route.delete("connections", "End connections: their next packets are those of none"))
-                        .query("all", "true: without any filter", Shape.of(boolean.class))
-                        .answers(Shape.of(EndedView.class))
-                        .by(this::end),
+                        .query("all", "true: without any filter", boolean.class)
+                        .returns(EndedView.class, this::end),
                 filtered(Route.get(
                                 "connections/failed",
                                 "The latest connections that did not come about, the newest first"))
-                        .query("limit", "1 to " + LARGEST_PAGE + ", " + PAGE + " without it", Shape.of(int.class))
-                        .answers(Shape.of(FailuresView.class))
-                        .by(this::failed),
+                        .query("limit", "1 to " + LARGEST_PAGE + ", " + PAGE + " without it", int.class)
+                        .returns(FailuresView.class, this::failed),
                 filtered(Route.get("connections/count", "The number of connections, including closing ones"))
-                        .answers(Shape.of(CountView.class))
-                        .by(request ->
-                                RouteResponse.ok(new CountView(totals(request).connections()))),
+                        .returns(
+                                CountView.class,
+                                request -> new CountView(totals(request).connections())),
                 filtered(Route.get("connections/stats", "Connections by state, and their traffic"))
-                        .answers(Shape.of(ConnectionStatsView.class))
-                        .by(request -> RouteResponse.ok(view(totals(request)))));
+                        .returns(ConnectionStatsView.class, request -> view(totals(request))));
     }
 
     private static Route filtered(Route route) {
         return (route.access() == Access.READ ? route.needs(Access.CLIENTS) : route)
-                .query("proxy", "only of this proxy", Shape.of(String.class))
-                .query(
-                        "target",
-                        "only to this target, as in 10.0.0.1:8080, or 10.0.0.1 for all ports",
-                        Shape.of(String.class))
-                .query("client", "only of clients in this prefix", Shape.of(String.class))
-                .query("protocol", "tcp or udp", Shape.of(Protocol.class))
-                .query("state", "only in this state", Shape.of(Flow.State.class));
+                .query("proxy", "only of this proxy")
+                .query("target", "only to this target, as in 10.0.0.1:8080, or 10.0.0.1 for all ports")
+                .query("client", "only of clients in this prefix")
+                .query("protocol", "tcp or udp", Protocol.class)
+                .query("state", "only in this state", Flow.State.class);
     }
 
     private ConnectionFilter filter(Request request) {
         Optional<String> proxy = request.query("proxy");
-        proxy.ifPresent(name -> ProxyRoutes.require(node, name));
+        proxy.ifPresent(node::proxy);
         return new ConnectionFilter(
                 proxy,
-                parsed(request, "target", TargetName::address),
-                parsed(request, "client", Cidr::parse),
-                parsed(request, "protocol", text -> constant(Protocol.values(), text)),
-                parsed(request, "state", text -> constant(Flow.State.values(), text)));
-    }
-
-    static <T> Optional<T> parsed(Request request, String name, Function<String, T> parser) {
-        return request.query(name).map(text -> {
-            try {
-                return parser.apply(text);
-            } catch (IllegalArgumentException refused) {
-                throw HttpError.invalid("?" + name, String.valueOf(refused.getMessage()));
-            }
-        });
+                request.query("target", TargetName::address),
+                request.query("client", Cidr::parse),
+                request.query("protocol", text -> constant(Protocol.values(), text)),
+                request.query("state", text -> constant(Flow.State.values(), text)));
     }
 
     private static <E extends Enum<E>> E constant(E[] all, String text) {
@@ -198,52 +168,46 @@ public final class ConnectionRoutes {
                         + Arrays.stream(all).map(HttpErrors::kebab).collect(Collectors.joining(", "))));
     }
 
-    private <T> T alone(Supplier<T> walk) {
-        walking.lock();
-        try {
-            return walk.get();
-        } finally {
-            walking.unlock();
-        }
+    private synchronized <T> T oneAtATime(Supplier<T> walk) {
+        return walk.get();
     }
 
-    private RouteResponse page(Request request) {
+    private PageView page(Request request) {
         ConnectionFilter filter = filter(request);
-        Optional<Cursor> after = parsed(request, "after", Cursor::parse);
+        Optional<Cursor> after = request.query("after", Cursor::parse);
         int limit = request.wholeQuery("limit", 1, LARGEST_PAGE).orElse(PAGE);
-        Page page = alone(() -> connections.list(filter, after, limit));
-        return RouteResponse.ok(new PageView(
+        Page page = oneAtATime(() -> node.connections().list(filter, after, limit));
+        return new PageView(
                 IntStream.range(0, page.connections().size())
                         .mapToObj(i -> view(page.connections().get(i), page.source(i)))
                         .toList(),
-                page.next().map(Cursor::toString)));
+                page.next().map(Cursor::toString));
     }
 
-    private RouteResponse failed(Request request) {
+    private FailuresView failed(Request request) {
         ConnectionFilter filter = filter(request);
         if (filter.state().isPresent()) {
             throw HttpError.invalid("?state", "a failed connection has no state; leave it out");
         }
         int limit = request.wholeQuery("limit", 1, LARGEST_PAGE).orElse(PAGE);
-        List<FailedConnection> latest = alone(() -> node.diagnosis().failures().latest(filter, limit));
-        return RouteResponse.ok(new FailuresView(
+        List<FailedConnection> latest =
+                oneAtATime(() -> node.diagnosis().failures().latest(filter, limit));
+        return new FailuresView(
                 latest.stream()
                         .map(failed -> FailedView.of(failed, node.diagnosis()))
                         .toList(),
-                node.diagnosis().failures().omitted()));
+                node.diagnosis().failures().omitted());
     }
 
     private static ConnectionView view(Entry entry, Optional<TranslatedSource> source) {
         Flow flow = entry.flow();
-        Optional<Endpoint> target = entry.target();
+
         return new ConnectionView(
                 flow.protocol(),
                 flow.client().toString(),
                 flow.vip().toString(),
                 entry.proxy(),
-                target.isPresent()
-                        ? Optional.of(target.get().orPort(flow.target().port()).toString())
-                        : Optional.empty(),
+                entry.target().map(target -> target.orPort(flow.target().port()).toString()),
                 source.map(translated -> translated.peer().toString()),
                 flow.state(),
                 flow.age().toSeconds(),
@@ -258,7 +222,7 @@ public final class ConnectionRoutes {
 
     private Totals totals(Request request) {
         ConnectionFilter filter = filter(request);
-        return alone(() -> connections.totals(filter));
+        return oneAtATime(() -> node.connections().totals(filter));
     }
 
     private static ConnectionStatsView view(Totals totals) {
@@ -273,11 +237,11 @@ public final class ConnectionRoutes {
                 totals.traffic().bytesToClient());
     }
 
-    private RouteResponse end(Request request) {
+    private EndedView end(Request request) {
         ConnectionFilter filter = filter(request);
         if (filter.equals(ConnectionFilter.ALL) && !request.query("all").equals(Optional.of("true"))) {
             throw HttpError.invalid("?all", "name a filter, or say ?all=true to end every connection");
         }
-        return RouteResponse.ok(new EndedView(alone(() -> connections.end(filter))));
+        return new EndedView(oneAtATime(() -> node.connections().end(filter)));
     }
 }

@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.admin.routes;
 
-import static io.weir.admin.routes.ConnectionRoutes.parsed;
-
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
-import io.weir.admin.views.ApiJson;
 import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot;
 import io.weir.model.Cidr;
@@ -21,10 +18,10 @@ import io.weir.stats.diagnosis.Question;
 import io.weir.stats.diagnosis.TracedPacket;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -84,27 +81,27 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
         return List.of(
                 Route.get("explain", "What would happen to a connection now, and why; it changes nothing")
                         .needs(Route.Access.CLIENTS)
-                        .query("client", "an address, with or without a port", Shape.of(String.class))
-                        .query("vip", "the address and port that it calls", Shape.of(String.class))
-                        .query("udp", "true: it is UDP", Shape.of(boolean.class))
-                        .query("sni", "the server name of its TLS hello", Shape.of(String.class))
-                        .answers(Shape.of(Explanation.class))
-                        .by(request ->
-                                RouteResponse.ok(node.diagnosis().explain(question(request), node.cluster()::nameOf))),
+                        .query("client", "an address, with or without a port")
+                        .query("vip", "the address and port that it calls")
+                        .query("udp", "true: it is UDP", boolean.class)
+                        .query("sni", "the server name of its TLS hello")
+                        .returns(
+                                Explanation.class,
+                                request -> node.diagnosis().explain(question(request), node.cluster()::nameOf)),
                 Route.post(
                                 "trace",
                                 "Packets as they pass, as server-sent events; an event 'omitted' counts those that were left out")
-                        .query("client", "only of clients in this prefix", Shape.of(String.class))
-                        .query("proxy", "only of this proxy", Shape.of(String.class))
-                        .query("target", "only of this target, with or without a port", Shape.of(String.class))
+                        .query("client", "only of clients in this prefix")
+                        .query("proxy", "only of this proxy")
+                        .query("target", "only of this target, with or without a port")
                         .answers(new Shape.Events(Shape.of(PacketView.class)))
                         .by(this::trace));
     }
 
     private static Question question(Request request) {
-        Endpoint client = parsed(request, "client", TargetName::address)
+        Endpoint client = request.query("client", TargetName::address)
                 .orElseThrow(() -> HttpError.invalid("?client", "is missing; write the client's address"));
-        Endpoint vip = parsed(request, "vip", Endpoint::parse)
+        Endpoint vip = request.query("vip", Endpoint::parse)
                 .orElseThrow(() -> HttpError.invalid("?vip", "is missing; write an address and a port"));
         if (client.address().family() != vip.address().family()) {
             throw HttpError.invalid(
@@ -116,17 +113,17 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
                 client.address(),
                 Optional.of(client.port()).filter(_ -> client.hasPort()),
                 new Flow.Peer(vip.address(), vip.port()),
-                parsed(request, "sni", SniRoute::normalised));
+                request.query("sni", SniRoute::normalised));
     }
 
     private RouteResponse trace(Request request) {
         Optional<String> proxy = request.query("proxy");
-        proxy.ifPresent(name -> ProxyRoutes.require(node, name));
+        proxy.ifPresent(node::proxy);
         Supplier<Optional<Integer>> number =
                 () -> proxy.flatMap(node.operations().status()::proxy).map(Snapshot.ProxyStatus::number);
-        Optional<Endpoint> target = parsed(request, "target", TargetName::address);
+        Optional<Endpoint> target = request.query("target", TargetName::address);
         target.ifPresent(this::requireTarget);
-        Inspection.Filter filter = new Inspection.Filter(parsed(request, "client", Cidr::parse), number.get(), target);
+        Inspection.Filter filter = new Inspection.Filter(request.query("client", Cidr::parse), number.get(), target);
         return RouteResponse.ok((RouteResponse.Stream) response -> {
             try (Inspection.Trace trace = node.diagnosis()
                     .inspection()
@@ -159,16 +156,12 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
             throws IOException, InterruptedException {
         BooleanSupplier mayGoOn = events.admitted();
         for (int polls = 0; mayGoOn.getAsBoolean() && hasProxy.getAsBoolean(); polls++) {
-            for (TracedPacket packet : trace.read()) {
-                out.write(("event: packet\ndata: "
-                                + new String(ApiJson.bytes(PacketView.of(packet)), StandardCharsets.UTF_8) + "\n\n")
-                        .getBytes(StandardCharsets.UTF_8));
-            }
+            StringBuilder text = new StringBuilder();
+            trace.read().forEach(packet -> text.append(EventStreams.event("packet", PacketView.of(packet))));
             if (polls % POLLS_TO_HEARTBEAT == 0) {
-                out.write(("event: omitted\ndata: {\"omitted\":" + trace.omitted() + "}\n\n")
-                        .getBytes(StandardCharsets.UTF_8));
+                text.append(EventStreams.event("omitted", Map.of("omitted", trace.omitted())));
             }
-            out.flush();
+            EventStreams.send(out, text.toString());
             Thread.sleep(POLL);
         }
     }

@@ -64,14 +64,12 @@ public final class EventStreams implements AutoCloseable {
     List<Route> routes() {
         return List.of(
                 Route.get("events/recent", "The latest events but weights and connections, the newest first")
-                        .answers(Shape.listOf(EventView.class))
-                        .by(request -> RouteResponse.ok(recent.latest())),
+                        .returnsList(EventView.class, _ -> recent.latest()),
                 Route.get("events", "What becomes otherwise from now on, as server-sent events")
                         .query(
                                 "kinds",
                                 "only these, separated by commas: " + String.join(", ", EventView.KINDS)
-                                        + "; without it all but " + EventView.DNS + " and " + EventView.CONNECTIONS,
-                                Shape.of(String.class))
+                                        + "; without it all but " + EventView.DNS + " and " + EventView.CONNECTIONS)
                         .answers(new Shape.Events(Shape.of(EventView.class)))
                         .by(request -> RouteResponse.ok(stream(request))));
     }
@@ -191,7 +189,9 @@ public final class EventStreams implements AutoCloseable {
         long last = System.nanoTime();
         while (mayGoOn.getAsBoolean()) {
             StringBuilder text = new StringBuilder();
-            sources.next().forEach(next -> append(text, next, kinds));
+            sources.next().stream()
+                    .filter(next -> kinds.contains(next.kind()))
+                    .forEach(next -> text.append(event(next.kind(), next)));
             if (sources.hasLost()) {
                 dropped.incrementAndGet();
                 send(out, text + "event: dropped\ndata: {\"reason\":\"read too slowly: events were lost\"}\n\n");
@@ -213,18 +213,12 @@ public final class EventStreams implements AutoCloseable {
         return () -> !closed && disconnections.get() == before;
     }
 
-    private static void append(StringBuilder text, EventView view, Set<String> kinds) {
-        if (kinds.contains(view.kind())) {
-            String json = new String(ApiJson.bytes(view), StandardCharsets.UTF_8);
-            text.append("event: ")
-                    .append(view.kind())
-                    .append("\ndata: ")
-                    .append(json)
-                    .append("\n\n");
-        }
+    /** Formats one server-sent event. */
+    static String event(String name, Object view) {
+        return "event: " + name + "\ndata: " + new String(ApiJson.bytes(view), StandardCharsets.UTF_8) + "\n\n";
     }
 
-    private static void send(OutputStream out, String text) throws IOException {
+    static void send(OutputStream out, String text) throws IOException {
         out.write(text.getBytes(StandardCharsets.UTF_8));
         out.flush();
     }

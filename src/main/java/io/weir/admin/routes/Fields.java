@@ -98,21 +98,6 @@ final class Fields {
         return Optional.of(number);
     }
 
-    /** At least one whole number; also empty after an error. */
-    Optional<List<Integer>> wholes(String name, int min, int max) {
-        Optional<Object> value = take(name);
-        if (value.isEmpty()) {
-            return Optional.empty();
-        }
-        if (value.get() instanceof List<?> list
-                && !list.isEmpty()
-                && list.stream().allMatch(item -> item instanceof Integer number && number >= min && number <= max)) {
-            return Optional.of(list.stream().map(Integer.class::cast).toList());
-        }
-        wrong.add(new Detail(name, "write a list of whole numbers, " + min + " to " + max));
-        return Optional.empty();
-    }
-
     /** @return the number; {@code min} after an error */
     int requiredWhole(String name, int min, int max) {
         if (!left.containsKey(name)) {

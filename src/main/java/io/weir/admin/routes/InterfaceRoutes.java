@@ -6,13 +6,7 @@ import io.weir.admin.views.Views.InterfaceView;
 import java.util.List;
 
 /** The interfaces that the data path is attached to. */
-final class InterfaceRoutes {
-
-    private final ManagedNode node;
-
-    InterfaceRoutes(ManagedNode node) {
-        this.node = node;
-    }
+record InterfaceRoutes(ManagedNode node) {
 
     /** @param interfaces names, at least one */
     record InterfacesView(List<String> interfaces) {}
@@ -22,8 +16,7 @@ final class InterfaceRoutes {
                 Route.get(
                                 "interfaces",
                                 "All interfaces that are wanted, with how they are attached or why they are not")
-                        .answers(Shape.listOf(InterfaceView.class))
-                        .by(request -> RouteResponse.ok(all())),
+                        .returnsList(InterfaceView.class, _ -> all()),
                 Route.post("interfaces", "Attach the data path to interfaces")
                         .takes(Shape.of(InterfacesView.class))
                         .answers(Shape.listOf(InterfaceView.class))

@@ -9,15 +9,9 @@ import java.util.List;
 import java.util.TreeMap;
 
 /** Latencies of targets and durations of their connections. */
-final class LatencyRoutes {
+record LatencyRoutes(ManagedNode node) {
 
     private static final double MICROS_PER_MS = 1e3;
-
-    private final ManagedNode node;
-
-    LatencyRoutes(ManagedNode node) {
-        this.node = node;
-    }
 
     /** @param count number of times up to the bound */
     record BucketView(double upToMs, long count) {}
@@ -38,12 +32,13 @@ final class LatencyRoutes {
     List<Route> routes() {
         return List.of(Route.get(
                         "latencies", "How long targets take to answer and connections last, while statistics are kept")
-                .answers(Shape.listOf(LatenciesView.class))
-                .byListing(request ->
-                        RouteResponse.ok(new TreeMap<>(node.stats().latencies())
+                .returnsList(
+                        LatenciesView.class,
+                        _ -> new TreeMap<>(node.stats().latencies())
                                 .entrySet().stream()
                                         .map(entry -> view(entry.getKey(), entry.getValue()))
-                                        .toList())));
+                                        .toList())
+                .withRowMemory());
     }
 
     private static LatenciesView view(Endpoint target, TargetLatencies latencies) {

@@ -26,17 +26,14 @@ record OneTargetRoutes(ManagedNode node) {
                                 .by(request -> change(request, this::reweighted)),
                         Route.delete(PATH, "Remove a target, as a revision")
                                 .by(request -> change(request, this::removed)))
-                .map(route -> route.with("name", "of the proxy")
-                        .with("target", "as in the file, or its :name")
+                .map(route -> route.with("target", "as in the file, or its :name")
                         .answers(Shape.of(RevisionRoutes.RevisionResultView.class)))
                 .toList();
     }
 
     private static Route weighted(Route route) {
         return route.query(
-                "weight",
-                "0 to " + Target.MAX_WEIGHT + "; a new target without it gets that of the others",
-                Shape.of(int.class));
+                "weight", "0 to " + Target.MAX_WEIGHT + "; a new target without it gets that of the others", int.class);
     }
 
     private RouteResponse change(Request request, BiFunction<Request, Proxy, List<Target>> targets) {
@@ -119,10 +116,7 @@ record OneTargetRoutes(ManagedNode node) {
     }
 
     private Target parsed(String text, Proxy proxy) {
-        return node.config()
-                .group(text, ProxyRoutes.settings(node), proxy)
-                .targets()
-                .getFirst();
+        return node.config().group(text, node.settings(), proxy).targets().getFirst();
     }
 
     /** Each spelling that adds a target also finds it, or a caller would be told that it is gone. A file leaves the port "any" out. */

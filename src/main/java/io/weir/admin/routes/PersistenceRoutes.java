@@ -25,28 +25,26 @@ public record PersistenceRoutes(ManagedNode node) {
         return List.of(
                 filtered(Route.get("persistence", "Stored clients with their servers"))
                         .needs(Route.Access.CLIENTS)
-                        .query("limit", "1 to " + MOST_LISTED + ", " + LISTED + " without it", Shape.of(int.class))
-                        .answers(Shape.of(StoredClientsView.class))
-                        .by(this::list),
+                        .query("limit", "1 to " + MOST_LISTED + ", " + LISTED + " without it", int.class)
+                        .returns(StoredClientsView.class, this::list),
                 filtered(Route.delete(
                                 "persistence", "Forget the servers of stored clients on all nodes; connections go on"))
-                        .query("all", "true: without any filter", Shape.of(boolean.class))
-                        .answers(Shape.of(ClearedView.class))
-                        .by(this::clear));
+                        .query("all", "true: without any filter", boolean.class)
+                        .returns(ClearedView.class, this::clear));
     }
 
     private static Route filtered(Route route) {
-        return route.query("proxy", "only those of this proxy's group", Shape.of(String.class))
-                .query("client", "only the entry of this address", Shape.of(String.class))
-                .query("server", "only the clients of this address", Shape.of(String.class));
+        return route.query("proxy", "only those of this proxy's group")
+                .query("client", "only the entry of this address")
+                .query("server", "only the clients of this address");
     }
 
-    private RouteResponse list(Request request) {
+    private StoredClientsView list(Request request) {
         int limit = request.wholeQuery("limit", 1, MOST_LISTED).orElse(LISTED);
         Persistence.Filter filter = filter(request);
         request.admitRows();
         List<Persistence.Entry> entries = node.persistence().list(filter);
-        return RouteResponse.ok(new StoredClientsView(
+        return new StoredClientsView(
                 entries.size(),
                 entries.stream()
                         .limit(limit)
@@ -55,15 +53,15 @@ public record PersistenceRoutes(ManagedNode node) {
                                 entry.client().toString(),
                                 entry.server().toString(),
                                 entry.left().toSeconds()))
-                        .toList()));
+                        .toList());
     }
 
-    private RouteResponse clear(Request request) {
+    private ClearedView clear(Request request) {
         Persistence.Filter filter = filter(request);
         if (filter.equals(Persistence.Filter.ALL) != request.flag("all")) {
             throw HttpError.invalid("?all", "name a proxy, a client or a server, or else say all=true");
         }
-        return RouteResponse.ok(new ClearedView(node.persistence().clear(filter)));
+        return new ClearedView(node.persistence().clear(filter));
     }
 
     private static Persistence.Filter filter(Request request) {

@@ -2,22 +2,24 @@ package io.weir.admin.routes;
 
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
+import io.weir.engine.RefusedException;
+import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.model.Endpoint;
+import io.weir.model.HealthCheck;
+import io.weir.model.HealthCheck.Type;
 import io.weir.model.IpAddress;
 import io.weir.probe.CheckResult;
 import io.weir.probe.NameStatus;
+import io.weir.probe.Probe;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Checks on request, and the host names of targets. */
-public final class ProbeRoutes {
-
-    private final ManagedNode node;
-
-    ProbeRoutes(ManagedNode node) {
-        this.node = node;
-    }
+public record ProbeRoutes(ManagedNode node) {
 
     /**
      * @param made false: this host could not make the check, which says nothing about the target
@@ -45,32 +47,35 @@ public final class ProbeRoutes {
     List<Route> routes() {
         return List.of(
                 Route.post("health/{proxy}/{target}/check", "Check a target now; the result counts like any other")
-                        .with("proxy", "name of the proxy")
                         .with("target", TargetRoutes.TARGET)
-                        .answers(Shape.of(CheckView.class))
-                        .by(this::check),
+                        .returns(CheckView.class, this::check),
                 Route.get("dns", "The host names of targets, with their addresses")
-                        .answers(Shape.listOf(NameView.class))
-                        .byListing(request -> RouteResponse.ok(node.operations().dns().list().stream()
-                                .map(ProbeRoutes::view)
-                                .toList())),
+                        .returnsList(
+                                NameView.class,
+                                _ -> node.operations().dns().list().stream()
+                                        .map(ProbeRoutes::view)
+                                        .toList())
+                        .withRowMemory(),
                 Route.post("dns/{hostname}/resolve", "Resolve a host name now")
                         .with("hostname", "of a target")
-                        .answers(Shape.of(NameView.class))
-                        .by(this::resolve));
+                        .returns(NameView.class, this::resolve),
+                Route.post("checks", "Check any address once; the result counts for nothing")
+                        .takes(Shape.config("CheckRequest"))
+                        .answers(Shape.of(CheckView.class))
+                        .by(this::checkOnce));
     }
 
-    private RouteResponse check(Request request) {
+    private CheckView check(Request request) {
         String proxy = request.path("proxy");
-        ProxyRoutes.require(node, proxy);
-        return RouteResponse.ok(view(node.operations()
+        node.proxy(proxy);
+        return view(node.operations()
                 .health()
                 .checkNow(proxy, TargetRoutes.target(request.path("target")))
                 .toCompletableFuture()
-                .join()));
+                .join());
     }
 
-    static CheckView view(CheckResult result) {
+    private static CheckView view(CheckResult result) {
         return switch (result) {
             case CheckResult.Passed passed -> new CheckView(true, true, millis(passed.latency()), passed.message());
             case CheckResult.Failed failed -> new CheckView(true, false, millis(failed.latency()), failed.message());
@@ -82,13 +87,13 @@ public final class ProbeRoutes {
         return Optional.of(latency.toNanos() / 1000 / 1e3);
     }
 
-    private RouteResponse resolve(Request request) {
+    private NameView resolve(Request request) {
         String host = request.path("hostname");
         if (node.operations().dns().find(host).isEmpty()) {
             throw new HttpError(404, "unknown-name", "no target has the name " + host);
         }
-        return RouteResponse.ok(view(
-                node.operations().dns().resolveNow(host).toCompletableFuture().join()));
+        return view(
+                node.operations().dns().resolveNow(host).toCompletableFuture().join());
     }
 
     private static NameView view(NameStatus status) {
@@ -100,5 +105,58 @@ public final class ProbeRoutes {
                 status.consecutiveFailures(),
                 status.lastError(),
                 status.refused());
+    }
+
+    private RouteResponse checkOnce(Request request) {
+        Probe probe = probe(request.body());
+        return RouteResponse.ok(view(node.operations().health().once(probe)))
+                .about(probe.target().toString());
+    }
+
+    private Probe probe(Object body) {
+        if (!(body instanceof Map<?, ?> map)) {
+            throw HttpError.invalid("", "the body is an object such as {\"target\": \"10.0.0.1:8080\"}");
+        }
+        Map<Object, Object> keys = new HashMap<>(map);
+        Endpoint target = TargetRoutes.target(text(keys, "target")
+                .orElseThrow(() -> HttpError.invalid("target", "is missing; write " + TargetRoutes.TARGET)));
+        Optional<String> proxy = text(keys, "proxy");
+        Probe base =
+                proxy.map(name -> configured(name, target)).orElseGet(() -> new Probe(target, HealthCheck.DEFAULT));
+        HealthCheck check = node.config().healthCheck(keys, base.check());
+        if (check.type() == Type.COMMAND) {
+            throw HttpError.invalid("type", "a command runs only for a configured target: POST to its own check");
+        }
+        if (check.type() == Type.NONE) {
+            throw HttpError.invalid("type", "write a kind of check, such as tcp or http");
+        }
+        if (check.needsPort() && !target.hasPort() && check.port().isEmpty()) {
+            throw HttpError.invalid("port", "is missing: the target '" + target + "' has none to check");
+        }
+        Probe probe = new Probe(target, base.name(), check);
+        return proxy.flatMap(node.operations().status()::proxy)
+                .map(status -> probe.behind(status.proxy()))
+                .orElse(probe);
+    }
+
+    private static Optional<String> text(Map<Object, Object> keys, String name) {
+        Object value = keys.remove(name);
+        if (value == null || value instanceof Optional<?>) {
+            return Optional.empty();
+        }
+        if (value instanceof String text) {
+            return Optional.of(text);
+        }
+        throw HttpError.invalid(name, "write a string");
+    }
+
+    /** The check that a target has by the configuration, also if checks are switched off. */
+    private Probe configured(String proxy, Endpoint target) {
+        ProxyStatus status = node.proxy(proxy);
+        return status.allTargets()
+                .filter(known -> known.endpoint().equals(Optional.of(target)))
+                .map(known -> Probe.of(known.target(), target, status.proxy().healthDefaults(node.settings())))
+                .findFirst()
+                .orElseThrow(() -> RefusedException.unknownTarget(Optional.of(proxy), target));
     }
 }

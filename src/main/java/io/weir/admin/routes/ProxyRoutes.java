@@ -6,66 +6,46 @@ import io.weir.admin.views.Views;
 import io.weir.admin.views.Views.ProxyView;
 import io.weir.config.setup.BackendDraft;
 import io.weir.config.setup.TunnelPath;
-import io.weir.engine.RefusedException;
-import io.weir.engine.Snapshot;
 import io.weir.model.Group;
 import io.weir.model.Heap;
 import io.weir.model.HeapNeed;
 import io.weir.model.MappedList;
 import io.weir.model.Proxy;
-import io.weir.model.Settings;
 import io.weir.model.SourceRoute.Source;
 import io.weir.model.Target;
 import java.util.List;
 import java.util.Optional;
 
 /** The proxies. */
-final class ProxyRoutes {
-
-    private final ManagedNode node;
-    private final Views views;
-
-    ProxyRoutes(ManagedNode node) {
-        this.node = node;
-        this.views = new Views(node.config());
-    }
+record ProxyRoutes(ManagedNode node, Views views) {
 
     List<Route> routes() {
         return List.of(
                 Route.get("proxies", "All proxies, in the order of the configuration")
-                        .answers(Shape.listOf(ProxyView.class))
-                        .by(request -> RouteResponse.ok(
-                                MappedList.of(node.operations().proxies().list(), views::of))),
+                        .returnsList(
+                                ProxyView.class,
+                                _ -> MappedList.of(node.operations().proxies().list(), views::of)),
                 Route.post("proxies", "Add a proxy")
                         .takes(Shape.config("Proxy"))
                         .creates(Shape.of(ProxyView.class))
                         .by(this::add),
                 Route.get("proxies/{name}", "One proxy")
-                        .with("name", "of the proxy")
-                        .answers(Shape.of(ProxyView.class))
-                        .by(request -> RouteResponse.ok(find(request.path("name")))),
+                        .returns(ProxyView.class, request -> find(request.path("name"))),
                 Route.get(
                                 "proxies/{name}/backend",
                                 "What a Linux server needs to be its target in direct server return; 409 in another mode")
-                        .with("name", "of the proxy")
-                        .answers(Shape.of(BackendView.class))
-                        .by(request -> RouteResponse.ok(backend(request.path("name")))),
+                        .returns(BackendView.class, request -> backend(request.path("name"))),
                 Route.delete("proxies/{name}", "Remove a proxy; its established connections go on")
-                        .with("name", "of the proxy")
                         .by(this::remove),
                 Route.put("proxies/{name}/targets", "Give a proxy's default target other addresses or weights")
-                        .with("name", "of the proxy")
                         .takes(Shape.config("Targets"))
-                        .answers(Shape.of(ProxyView.class))
-                        .by(this::replaceTargets),
+                        .returns(ProxyView.class, this::replaceTargets),
                 Route.put("proxies/{name}/weights/{target}", "Change the weight of one target, and nothing else")
-                        .with("name", "the proxy's name")
                         .with("target", "the target's destination as the API lists it, or its :name")
-                        .query("weight", "0 to " + Target.MAX_WEIGHT, Shape.of(int.class))
-                        .query("source", "the source route that has the target", Shape.of(String.class))
-                        .query("sni-hostname", "the SNI route that has the target", Shape.of(String.class))
-                        .answers(Shape.of(ProxyView.class))
-                        .by(this::setWeight));
+                        .query("weight", "0 to " + Target.MAX_WEIGHT, int.class)
+                        .query("source", "the source route that has the target")
+                        .query("sni-hostname", "the SNI route that has the target")
+                        .returns(ProxyView.class, this::setWeight));
     }
 
     /**
@@ -75,8 +55,8 @@ final class ProxyRoutes {
     record BackendView(String unitName, String unit, List<String> commands) {}
 
     private BackendView backend(String name) {
-        Proxy proxy = require(node, name).proxy();
-        BackendDraft draft = BackendDraft.of(proxy, TunnelPath.fromThisHost(proxy, settings(node)))
+        Proxy proxy = node.proxy(name).proxy();
+        BackendDraft draft = BackendDraft.of(proxy, TunnelPath.fromThisHost(proxy, node.settings()))
                 .orElseThrow(() -> new HttpError(409, "not-now", BackendDraft.notDsrMessage(name)));
         draft.missingSendersError().ifPresent(message -> {
             throw new HttpError(409, "not-now", message);
@@ -84,18 +64,13 @@ final class ProxyRoutes {
         return new BackendView(draft.unitName(), draft.unit(), draft.commands());
     }
 
-    /** The settings, whose defaults apply to new parts of the configuration. */
-    static Settings settings(ManagedNode node) {
-        return node.operations().status().settings().orElse(Settings.DEFAULT);
-    }
-
     private ProxyView find(String name) {
-        return views.of(node.operations().proxies().find(name).orElseThrow(() -> RefusedException.unknownProxy(name)));
+        return views.of(node.proxy(name));
     }
 
     private RouteResponse add(Request request) {
-        Proxy proxy = node.config().proxy(request.body(), settings(node));
-        requireHeap(node, HeapNeed.of(proxy, settings(node)));
+        Proxy proxy = node.config().proxy(request.body(), node.settings());
+        requireHeap(node, HeapNeed.of(proxy, node.settings()));
         node.operations().proxies().add(proxy);
         return RouteResponse.created(find(proxy.name()), Route.API + "proxies/" + proxy.name());
     }
@@ -106,9 +81,9 @@ final class ProxyRoutes {
         return RouteResponse.done("proxy '" + name + "' is removed; its established connections go on");
     }
 
-    private RouteResponse setWeight(Request request) {
+    private ProxyView setWeight(Request request) {
         String name = request.path("name");
-        require(node, name);
+        node.proxy(name);
         Optional<Source> source = request.query("source").map(node.config()::source);
         Optional<String> hostname = request.query("sni-hostname").map(node.config()::sniHostname);
         if (source.isPresent() && hostname.isPresent()) {
@@ -117,26 +92,15 @@ final class ProxyRoutes {
         int weight = request.wholeQuery("weight", 0, Target.MAX_WEIGHT)
                 .orElseThrow(() -> HttpError.invalid("?weight", "is missing"));
         node.weights().set(name, source, hostname, request.path("target"), weight);
-        return RouteResponse.ok(find(name));
+        return find(name);
     }
 
-    private RouteResponse replaceTargets(Request request) {
+    private ProxyView replaceTargets(Request request) {
         String name = request.path("name");
-        Proxy owner = require(node, name).proxy();
-        node.operations()
-                .proxies()
-                .replaceTargets(
-                        name,
-                        group(
-                                node,
-                                request,
-                                owner,
-                                require(node, name)
-                                        .proxy()
-                                        .defaultGroup()
-                                        .targets()
-                                        .size()));
-        return RouteResponse.ok(find(name));
+        Proxy owner = node.proxy(name).proxy();
+        int replaced = owner.defaultGroup().targets().size();
+        node.operations().proxies().replaceTargets(name, group(node, request, owner, replaced));
+        return find(name);
     }
 
     /**
@@ -146,9 +110,9 @@ final class ProxyRoutes {
      * @throws HttpError if they are invalid, or the heap has no room for them
      */
     static Group group(ManagedNode node, Request request, Proxy owner, int replaced) {
-        Group group = node.config().group(request.body(), settings(node), owner);
+        Group group = node.config().group(request.body(), node.settings(), owner);
         if (group.targets().size() > replaced) {
-            requireHeap(node, HeapNeed.of(group, settings(node)));
+            requireHeap(node, HeapNeed.of(group, node.settings()));
         }
         return group;
     }
@@ -166,10 +130,5 @@ final class ProxyRoutes {
                 .ifPresent(why -> {
                     throw new HttpError(409, "no-room", why);
                 });
-    }
-
-    /** Called first, so that a missing proxy is reported before errors in the body. */
-    static Snapshot.ProxyStatus require(ManagedNode node, String name) {
-        return node.operations().proxies().find(name).orElseThrow(() -> RefusedException.unknownProxy(name));
     }
 }

@@ -8,13 +8,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Limits of new connections. */
-final class RateLimitRoutes {
-
-    private final ManagedNode node;
-
-    RateLimitRoutes(ManagedNode node) {
-        this.node = node;
-    }
+record RateLimitRoutes(ManagedNode node) {
 
     /**
      * @param requestsPerSec new connections a second on average
@@ -35,30 +29,22 @@ final class RateLimitRoutes {
     record RateLimitsView(Optional<RateView> perSource, Optional<RateView> perBackend) {}
 
     List<Route> routes() {
+        var limits = node.operations().rateLimits();
         return List.of(
-                Route.get("rate-limits", "Limits of new connections")
-                        .answers(Shape.of(RateLimitsView.class))
-                        .by(request -> RouteResponse.ok(view())),
-                Route.post("rate-limits/source", "Limits the new connections of each client, IPv6 by /64")
+                Route.get("rate-limits", "Limits of new connections").returns(RateLimitsView.class, _ -> view()),
+                Route.post("rate-limits/source", "Limit new connections per client (per /64 for IPv6)")
                         .takes(Shape.config("Rate"))
-                        .answers(Shape.of(RateLimitsView.class))
-                        .by(request -> {
-                            node.operations().rateLimits().limitSources(rate(request));
-                            return RouteResponse.ok(view());
-                        }),
-                Route.post("rate-limits/backend", "Limits the new connections to each target")
+                        .returns(RateLimitsView.class, request -> after(() -> limits.limitSources(rate(request)))),
+                Route.post("rate-limits/backend", "Limit new connections per target")
                         .takes(Shape.config("Rate"))
-                        .answers(Shape.of(RateLimitsView.class))
-                        .by(request -> {
-                            node.operations().rateLimits().limitTargets(rate(request));
-                            return RouteResponse.ok(view());
-                        }),
-                Route.delete("rate-limits", "Takes all limits of new connections away")
-                        .answers(Shape.of(RateLimitsView.class))
-                        .by(request -> {
-                            node.operations().rateLimits().clear();
-                            return RouteResponse.ok(view());
-                        }));
+                        .returns(RateLimitsView.class, request -> after(() -> limits.limitTargets(rate(request)))),
+                Route.delete("rate-limits", "Remove all rate limits")
+                        .returns(RateLimitsView.class, _ -> after(limits::clear)));
+    }
+
+    private RateLimitsView after(Runnable change) {
+        change.run();
+        return view();
     }
 
     private static Rate rate(Request request) {

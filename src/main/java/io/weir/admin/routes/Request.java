@@ -18,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 
 /** A request, as handlers see it. Until it is closed, it holds the shares of the heap that it has taken. */
 public final class Request implements AutoCloseable {
@@ -118,6 +119,15 @@ public final class Request implements AutoCloseable {
 
     Optional<String> query(String name) {
         return Optional.ofNullable(context.queryParam(name));
+    }
+
+    /** Parses a query parameter. An {@link IllegalArgumentException} of the parser becomes a 422 response. */
+    <T> Optional<T> query(String name, Function<String, T> parser) {
+        try {
+            return query(name).map(parser);
+        } catch (IllegalArgumentException refused) {
+            throw HttpError.invalid("?" + name, String.valueOf(refused.getMessage()));
+        }
     }
 
     /** A parameter of the query that is false unless it is given. */

@@ -61,16 +61,12 @@ public record RevisionRoutes(ManagedNode node) {
                 Route.get("revisions/{revision}", "The text of a revision")
                         .needs(Route.Access.CLIENTS)
                         .with("revision", "its number or id, or current")
-                        .answers(Shape.of(RevisionTextView.class))
-                        .by(this::text),
+                        .returns(RevisionTextView.class, this::text),
                 changing("revisions", "Have all living nodes check a text, and apply it on all or on none")
                         .takes(Shape.config("RevisionRequest"))
                         .by(this::apply),
                 changing("revisions/rollback", "Bring the text of an earlier revision back, as a new one")
-                        .query(
-                                "to",
-                                "its number or id; without it, the last one with another text",
-                                Shape.of(String.class))
+                        .query("to", "its number or id; without it, the last one with another text")
                         .by(request -> {
                             request.admitReload();
                             return answer(of(node).rollback(request.query("to"), request.flag(DRY_RUN)));
@@ -81,8 +77,7 @@ public record RevisionRoutes(ManagedNode node) {
                         .answers(Shape.of(RevisionResultView.class))
                         .by(_ -> answer(of(node).confirm())),
                 Route.get("cluster/diff", "Where peers serve something else than this node, and what its file lacks")
-                        .answers(Shape.of(DifferencesView.class))
-                        .by(this::differences),
+                        .returns(DifferencesView.class, this::differences),
                 Route.post("cluster/invite", "Let one new node fetch the keyring within ten minutes")
                         .answers(Shape.of(InvitationView.class))
                         .by(_ -> invite()));
@@ -90,7 +85,7 @@ public record RevisionRoutes(ManagedNode node) {
 
     private static Route changing(String path, String summary) {
         return Route.post(path, summary)
-                .query(DRY_RUN, "only say what it would do", Shape.of(boolean.class))
+                .query(DRY_RUN, "only say what it would do", boolean.class)
                 .answers(Shape.of(RevisionResultView.class));
     }
 
@@ -147,11 +142,11 @@ public record RevisionRoutes(ManagedNode node) {
                 state);
     }
 
-    private RouteResponse text(Request request) {
+    private RevisionTextView text(Request request) {
         Revision revision =
                 of(node).read(Optional.of(request.path("revision")).filter(name -> !name.equals("current")));
         Revisions.Parts parts = of(node).partsOf(revision);
-        return RouteResponse.ok(new RevisionTextView(revision.id(), parts.text(), parts.lists()));
+        return new RevisionTextView(revision.id(), parts.text(), parts.lists());
     }
 
     private RouteResponse apply(Request request) {
@@ -166,7 +161,7 @@ public record RevisionRoutes(ManagedNode node) {
         return answer(of(node).apply(draft, request.flag(DRY_RUN)));
     }
 
-    private RouteResponse differences(Request request) {
+    private DifferencesView differences(Request request) {
         request.admitRows();
         Map<String, List<ChangeView>> peers = new TreeMap<>();
         List<String> unknown = new ArrayList<>();
@@ -174,14 +169,14 @@ public record RevisionRoutes(ManagedNode node) {
                 .toPeers()
                 .forEach((name, changes) ->
                         changes.ifPresentOrElse(known -> peers.put(name, views(known)), () -> unknown.add(name)));
-        return RouteResponse.ok(new DifferencesView(
-                peers, unknown, views(node.configurations().toFile().orElse(List.of()))));
+        return new DifferencesView(
+                peers, unknown, views(node.configurations().toFile().orElse(List.of())));
     }
 
     /** Without a key, every user of the host could read the keyring in this way. */
     private RouteResponse invite() {
         of(node); // refuses without revisions, where the key of the API must not yield those of the cluster
-        AdminApi api = ProxyRoutes.settings(node).control().adminApi();
+        AdminApi api = node.settings().control().adminApi();
         if (api.apiKey().isEmpty() && api.apiKeyFile().isEmpty()) {
             throw new HttpError(
                     409,

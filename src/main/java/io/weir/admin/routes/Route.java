@@ -2,8 +2,11 @@ package io.weir.admin.routes;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * One operation of the API. The server and the OpenAPI document are both made from it.
@@ -77,15 +80,28 @@ public record Route(
                 path.startsWith("/") ? path : API + path,
                 summary,
                 method == Method.GET ? Access.READ : Access.WRITE,
-                List.of(),
+                commonParameters(path),
                 Optional.empty(),
                 200,
                 Shape.of(RouteResponse.Done.class),
                 request -> RouteResponse.done(""));
     }
 
-    Route open() {
-        return needs(Access.ANYONE);
+    /** Declares the path parameters that many routes share. Others are declared by {@link #with}. */
+    private static List<Parameter> commonParameters(String path) {
+        return Stream.of(
+                        Map.entry("proxies/{name}", "the proxy's name"),
+                        Map.entry("health/{proxy}", "the proxy's name"),
+                        Map.entry(
+                                "routes/{source}",
+                                "the route's prefix, address or host name; a slash may be written as %2F"),
+                        Map.entry(
+                                "sni-routes/{hostname}",
+                                "the route's server name, in any spelling that the configuration accepts"))
+                .filter(common -> path.contains(common.getKey()))
+                .map(common -> new Parameter(
+                        common.getKey().replaceAll(".*\\{|}", ""), "path", common.getValue(), Shape.of(String.class)))
+                .toList();
     }
 
     Route needs(Access other) {
@@ -96,8 +112,12 @@ public record Route(
         return with(new Parameter(name, "path", meaning, Shape.of(String.class)));
     }
 
-    Route query(String name, String meaning, Shape shape) {
-        return with(new Parameter(name, "query", meaning, shape));
+    Route query(String name, String meaning) {
+        return query(name, meaning, String.class);
+    }
+
+    Route query(String name, String meaning, Class<?> type) {
+        return with(new Parameter(name, "query", meaning, Shape.of(type)));
     }
 
     private Route with(Parameter parameter) {
@@ -118,11 +138,20 @@ public record Route(
         return new Route(method, path, summary, access, parameters, request, status, shape, handler);
     }
 
-    /** As {@link #by}, for a handler that makes a row for each target of the node. */
-    Route byListing(Handler other) {
-        return by(request -> {
-            request.admitRows();
-            return other.answer(request);
+    /** Sets the response type together with a handler that produces it. */
+    <T> Route returns(Class<T> type, Function<Request, T> view) {
+        return answers(Shape.of(type)).by(call -> RouteResponse.ok(view.apply(call)));
+    }
+
+    <T> Route returnsList(Class<T> type, Function<Request, List<T>> views) {
+        return answers(Shape.listOf(type)).by(call -> RouteResponse.ok(views.apply(call)));
+    }
+
+    /** Makes the handler wait until the heap has room for one row per target. Call this after setting the handler. */
+    Route withRowMemory() {
+        return by(call -> {
+            call.admitRows();
+            return handler.answer(call);
         });
     }
 

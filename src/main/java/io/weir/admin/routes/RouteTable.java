@@ -2,6 +2,7 @@ package io.weir.admin.routes;
 
 import io.weir.admin.ManagedNode;
 import io.weir.admin.routes.Route.Method;
+import io.weir.admin.views.Views;
 import io.weir.cluster.revision.Author;
 import java.util.Comparator;
 import java.util.List;
@@ -25,18 +26,18 @@ public record RouteTable(List<Route> routes) {
 
     /** The routes of the whole API. */
     public static RouteTable of(ManagedNode node, EventStreams events) {
+        Views views = new Views(node.config());
         return new RouteTable(Stream.of(
                         new StatusRoutes(node, events).routes(),
                         new ConfigRoutes(node).routes(),
                         new RevisionRoutes(node).routes(),
                         new OneTargetRoutes(node).routes(),
-                        new ProxyRoutes(node).routes(),
-                        new SourceRoutes(node).routes(),
-                        new SniRouteRoutes(node).routes(),
+                        new ProxyRoutes(node, views).routes(),
+                        new SourceRoutes(node, views).routes(),
+                        new SniRouteRoutes(node, views).routes(),
                         new InterfaceRoutes(node).routes(),
                         new TargetRoutes(node).routes(),
                         new ProbeRoutes(node).routes(),
-                        new CheckRoutes(node).routes(),
                         new ConnectionRoutes(node).routes(),
                         new DiagnosisRoutes(node, events).routes(),
                         new PersistenceRoutes(node).routes(),
@@ -44,7 +45,7 @@ public record RouteTable(List<Route> routes) {
                         new LatencyRoutes(node).routes(),
                         new BalanceRoutes(node).routes(),
                         new RateLimitRoutes(node).routes(),
-                        new ClusterRoutes(node).routes(),
+                        new ClusterRoutes(node, node.cluster()).routes(),
                         new StandbyRoutes(node).routes(),
                         events.routes())
                 .flatMap(List::stream)

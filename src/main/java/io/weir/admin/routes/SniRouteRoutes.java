@@ -12,69 +12,43 @@ import io.weir.model.SniRoute;
 import java.util.List;
 
 /** The SNI routes of a proxy. */
-final class SniRouteRoutes {
+record SniRouteRoutes(ManagedNode node, Views views) {
 
     private static final String ALL = "proxies/{name}/sni-routes";
     private static final String ONE = ALL + "/{hostname}";
 
-    private final ManagedNode node;
-    private final Views views;
-
-    SniRouteRoutes(ManagedNode node) {
-        this.node = node;
-        this.views = new Views(node.config());
-    }
-
     List<Route> routes() {
-        String hostname = "of the route, in any spelling that the configuration takes";
+
         return List.of(
-                Route.get(ALL, "The SNI routes of a proxy")
-                        .with("name", "of the proxy")
-                        .answers(Shape.listOf(SniRouteView.class))
-                        .by(this::list),
+                Route.get(ALL, "The SNI routes of a proxy").returnsList(SniRouteView.class, this::list),
                 Route.post(ALL, "Add an SNI route")
-                        .with("name", "of the proxy")
                         .takes(Shape.config("SniRoute"))
                         .creates(Shape.of(SniRouteView.class))
                         .by(this::add),
-                Route.get(ONE, "One SNI route")
-                        .with("name", "of the proxy")
-                        .with("hostname", hostname)
-                        .answers(Shape.of(SniRouteView.class))
-                        .by(request -> RouteResponse.ok(addressed(request))),
+                Route.get(ONE, "One SNI route").returns(SniRouteView.class, request -> addressed(request)),
                 Route.put(ONE, "Replace an SNI route in one step")
-                        .with("name", "of the proxy")
-                        .with("hostname", hostname)
                         .takes(Shape.config("SniRoute"))
-                        .answers(Shape.of(SniRouteView.class))
-                        .by(this::replace),
-                Route.delete(ONE, "Remove an SNI route")
-                        .with("name", "of the proxy")
-                        .with("hostname", hostname)
-                        .by(this::remove),
+                        .returns(SniRouteView.class, this::replace),
+                Route.delete(ONE, "Remove an SNI route").by(this::remove),
                 Route.put(ONE + "/targets", "Give an SNI route other targets or weights")
-                        .with("name", "of the proxy")
-                        .with("hostname", hostname)
                         .takes(Shape.config("Targets"))
-                        .answers(Shape.of(SniRouteView.class))
-                        .by(this::replaceTargets));
+                        .returns(SniRouteView.class, this::replaceTargets));
     }
 
-    private RouteResponse list(Request request) {
-        return RouteResponse.ok(
-                MappedList.of(ProxyRoutes.require(node, request.path("name")).sniRoutes(), views::of));
+    private List<SniRouteView> list(Request request) {
+        return MappedList.of(node.proxy(request.path("name")).sniRoutes(), views::of);
     }
 
     private RouteResponse add(Request request) {
         String proxy = request.path("name");
         SniRoute route = sent(request);
-        ProxyRoutes.requireHeap(node, HeapNeed.of(route.group(), ProxyRoutes.settings(node)));
+        ProxyRoutes.requireHeap(node, HeapNeed.of(route.group(), node.settings()));
         node.operations().sniRoutes(proxy).add(route);
         return RouteResponse.created(
                 find(proxy, route.hostname()), Route.API + "proxies/" + proxy + "/sni-routes/" + route.hostname());
     }
 
-    private RouteResponse replace(Request request) {
+    private SniRouteView replace(Request request) {
         String hostname = addressed(request).sniHostname();
         SniRoute route = sent(request);
         if (!route.hostname().equals(hostname)) {
@@ -82,18 +56,18 @@ final class SniRouteRoutes {
                     "sni-hostname", "the path names " + hostname + "; write that, or add a route for the other name");
         }
         if (route.group().targets().size() > addressed(request).targets().size()) {
-            ProxyRoutes.requireHeap(node, HeapNeed.of(route.group(), ProxyRoutes.settings(node)));
+            ProxyRoutes.requireHeap(node, HeapNeed.of(route.group(), node.settings()));
         }
         node.operations().sniRoutes(request.path("name")).replace(route);
-        return RouteResponse.ok(addressed(request));
+        return addressed(request);
     }
 
-    private RouteResponse replaceTargets(Request request) {
+    private SniRouteView replaceTargets(Request request) {
         SniRouteView route = addressed(request);
         Group group =
                 ProxyRoutes.group(node, request, proxy(request), route.targets().size());
         node.operations().sniRoutes(request.path("name")).replaceTargets(route.sniHostname(), group);
-        return RouteResponse.ok(addressed(request));
+        return addressed(request);
     }
 
     private RouteResponse remove(Request request) {
@@ -103,24 +77,22 @@ final class SniRouteRoutes {
     }
 
     private Proxy proxy(Request request) {
-        return ProxyRoutes.require(node, request.path("name")).proxy();
+        return node.proxy(request.path("name")).proxy();
     }
 
     /** The route in the body. */
     private SniRoute sent(Request request) {
         Proxy owner = proxy(request);
-        return node.config().sniRoute(request.body(), ProxyRoutes.settings(node), owner);
+        return node.config().sniRoute(request.body(), node.settings(), owner);
     }
 
     /** The route that the path names. */
     private SniRouteView addressed(Request request) {
-        String proxy = request.path("name");
-        ProxyRoutes.require(node, proxy);
-        return find(proxy, node.config().sniHostname(request.path("hostname")));
+        return find(proxy(request).name(), node.config().sniHostname(request.path("hostname")));
     }
 
     private SniRouteView find(String proxy, String hostname) {
-        return ProxyRoutes.require(node, proxy).sniRoutes().stream()
+        return node.proxy(proxy).sniRoutes().stream()
                 .filter(status -> status.route().hostname().equals(hostname))
                 .findFirst()
                 .map(views::of)

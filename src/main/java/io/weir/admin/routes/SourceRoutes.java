@@ -15,45 +15,29 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /** The source routes of a proxy. */
-final class SourceRoutes {
-
-    private final ManagedNode node;
-    private final Views views;
-
-    SourceRoutes(ManagedNode node) {
-        this.node = node;
-        this.views = new Views(node.config());
-    }
+record SourceRoutes(ManagedNode node, Views views) {
 
     List<Route> routes() {
         return List.of(
                 Route.get("proxies/{name}/routes", "The source routes of a proxy")
-                        .with("name", "of the proxy")
-                        .answers(Shape.listOf(SourceRouteView.class))
-                        .by(request -> RouteResponse.ok(routes(request.path("name")))),
+                        .returnsList(SourceRouteView.class, request -> routes(request.path("name"))),
                 Route.post("proxies/{name}/routes", "Add a source route")
-                        .with("name", "of the proxy")
                         .takes(Shape.config("SourceRoute"))
                         .creates(Shape.of(SourceRouteView.class))
                         .by(this::add),
                 Route.delete("proxies/{name}/routes/{source}", "Remove a source route")
-                        .with("name", "of the proxy")
-                        .with("source", "prefix, address or host name; its slash may be written as %2F")
                         .by(this::remove),
                 Route.put("proxies/{name}/routes/{source}/targets", "Give a source route other targets or weights")
-                        .with("name", "of the proxy")
-                        .with("source", "prefix, address or host name; its slash may be written as %2F")
                         .takes(Shape.config("Targets"))
-                        .answers(Shape.of(SourceRouteView.class))
-                        .by(this::replaceTargets));
+                        .returns(SourceRouteView.class, this::replaceTargets));
     }
 
     private List<SourceRouteView> routes(String proxy) {
-        return MappedList.of(ProxyRoutes.require(node, proxy).routes(), views::of);
+        return MappedList.of(node.proxy(proxy).routes(), views::of);
     }
 
     private SourceRouteView find(String proxy, Source source) {
-        ProxyStatus status = ProxyRoutes.require(node, proxy);
+        ProxyStatus status = node.proxy(proxy);
         return status.routes().stream()
                 .filter(route -> route.route().source().equals(source))
                 .findFirst()
@@ -64,9 +48,9 @@ final class SourceRoutes {
 
     private RouteResponse add(Request request) {
         String proxy = request.path("name");
-        Proxy owner = ProxyRoutes.require(node, proxy).proxy();
-        SourceRoute route = node.config().sourceRoute(request.body(), ProxyRoutes.settings(node), owner);
-        ProxyRoutes.requireHeap(node, HeapNeed.of(route.group(), ProxyRoutes.settings(node)));
+        Proxy owner = node.proxy(proxy).proxy();
+        SourceRoute route = node.config().sourceRoute(request.body(), node.settings(), owner);
+        ProxyRoutes.requireHeap(node, HeapNeed.of(route.group(), node.settings()));
         node.operations().routes(proxy).add(route);
         String path = Route.API + "proxies/" + proxy + "/routes/"
                 + encoded(route.source().text());
@@ -80,18 +64,18 @@ final class SourceRoutes {
 
     private RouteResponse remove(Request request) {
         String proxy = request.path("name");
-        ProxyRoutes.require(node, proxy);
+        node.proxy(proxy);
         Source source = node.config().source(request.path("source"));
         node.operations().routes(proxy).remove(source);
         return RouteResponse.done("the route for " + source.text() + " is removed; established connections go on");
     }
 
-    private RouteResponse replaceTargets(Request request) {
+    private SourceRouteView replaceTargets(Request request) {
         String proxy = request.path("name");
         Source source = node.config().source(request.path("source"));
         int replaced = find(proxy, source).targets().size();
-        Proxy owner = ProxyRoutes.require(node, proxy).proxy();
+        Proxy owner = node.proxy(proxy).proxy();
         node.operations().routes(proxy).replaceTargets(source, ProxyRoutes.group(node, request, owner, replaced));
-        return RouteResponse.ok(find(proxy, source));
+        return find(proxy, source);
     }
 }

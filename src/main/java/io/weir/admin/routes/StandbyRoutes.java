@@ -27,15 +27,11 @@ record StandbyRoutes(ManagedNode node) {
         ManagedNode.Standby standby = node.standby();
         return List.of(
                 Route.get("standby", "Whether the node is in standby")
-                        .answers(Shape.of(StandbyView.class))
-                        .by(request -> RouteResponse.ok(new StandbyView(standby.isOn()))),
+                        .returns(StandbyView.class, _ -> new StandbyView(standby.isOn())),
                 Route.post(
                                 "standby",
                                 "Wait until other nodes hold the connections, hand the VIPs over, and stay out also after a reboot; 409 if none can take them")
-                        .query(
-                                "force",
-                                "hand over even if no other node can carry the connections on",
-                                Shape.of(boolean.class))
+                        .query("force", "hand over even if no other node can carry the connections on", boolean.class)
                         .by(request -> RouteResponse.ok(standby.begin(request.flag("force"))
                                 .map(why -> new RouteResponse.Done(
                                         false, "this node is in standby, but " + why + untilReboot()))

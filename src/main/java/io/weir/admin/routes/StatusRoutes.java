@@ -163,46 +163,42 @@ public final class StatusRoutes {
     List<Route> routes() {
         return List.of(
                 Route.get("/health", "Whether the process lives")
-                        .open()
-                        .answers(Shape.of(AliveView.class))
-                        .by(request -> RouteResponse.ok(new AliveView("ok"))),
+                        .needs(Access.ANYONE)
+                        .returns(AliveView.class, _ -> new AliveView("ok")),
                 Route.get(
                                 "/ready",
                                 "Whether the configuration is applied and the first health checks and peers' connections are known, and no outage stops traffic; 503 while not")
-                        .open()
-                        .answers(Shape.of(ReadyView.class))
-                        .by(request -> ready()),
+                        .needs(Access.ANYONE)
+                        .returns(ReadyView.class, _ -> ready()),
                 Route.get("status", "How the node is; its verdicts are read at most ten times a second")
-                        .answers(Shape.of(StatusView.class))
-                        .by(request -> RouteResponse.ok(status())),
+                        .returns(StatusView.class, _ -> status()),
                 Route.get("access", "What the caller's key allows")
-                        .answers(Shape.of(AccessView.class))
-                        .by(request -> RouteResponse.ok(new AccessView(request.may(Access.WRITE)))));
+                        .returns(AccessView.class, request -> new AccessView(request.may(Access.WRITE))));
     }
 
-    private RouteResponse ready() {
-        Snapshot snapshot = node.operations().status();
+    private ReadyView ready() {
+        notReady(node.operations().status()).ifPresent(why -> {
+            throw HttpErrors.unavailable("not-ready", why);
+        });
+        return new ReadyView(true, "");
+    }
+
+    private Optional<String> notReady(Snapshot snapshot) {
         if (snapshot.settings().isEmpty()) {
-            throw HttpErrors.unavailable("not-ready", "no configuration is applied yet");
+            return Optional.of("no configuration is applied yet");
         }
         if (!snapshot.synchronised()) {
-            throw HttpErrors.unavailable(
-                    "not-ready",
-                    "the configuration is not fully applied yet"
-                            + snapshot.lastError().map(error -> ": " + error).orElse(""));
+            return Optional.of("the configuration is not fully applied yet"
+                    + snapshot.lastError().map(error -> ": " + error).orElse(""));
         }
-        snapshot.unattached().ifPresent(why -> {
-            throw HttpErrors.unavailable("not-ready", why);
-        });
-        node.cluster().behind().or(node.firstChecks()).ifPresent(why -> {
-            throw HttpErrors.unavailable("not-ready", why);
-        });
-        for (Ongoing ongoing : node.outages().get()) {
-            if (ongoing.outage().unready()) {
-                throw HttpErrors.unavailable("not-ready", ongoing.outage().text());
-            }
-        }
-        return RouteResponse.ok(new ReadyView(true, ""));
+        return snapshot.unattached()
+                .or(node.cluster()::behind)
+                .or(node.firstChecks())
+                .or(() -> node.outages().get().stream()
+                        .map(Ongoing::outage)
+                        .filter(Outage::unready)
+                        .map(Outage::text)
+                        .findFirst());
     }
 
     private StatusView status() {

@@ -19,24 +19,18 @@ import io.weir.model.TargetName;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /** Health, drains and circuits of targets. */
-final class TargetRoutes {
+record TargetRoutes(ManagedNode node) {
 
     static final String TARGET = "address and port, as in 10.0.0.1:8080 or [2001:db8::1]:8080";
     private static final String TARGETS = TARGET + "; or the address or name of a host, or a target's name";
     private static final String PROXY = "only there; without it in every proxy that has the target";
-
-    private final ManagedNode node;
-
-    TargetRoutes(ManagedNode node) {
-        this.node = node;
-    }
 
     /**
      * The declared health of a target.
@@ -45,12 +39,6 @@ final class TargetRoutes {
      */
     record ForceView(Forced status) {}
 
-    private enum CircuitAction {
-        OPEN,
-        CLOSE,
-        RESET
-    }
-
     enum Forced {
         HEALTHY,
         UNHEALTHY,
@@ -58,59 +46,69 @@ final class TargetRoutes {
     }
 
     List<Route> routes() {
-        List<Route> routes = new ArrayList<>();
-        routes.add(Route.get("health", "Health and weights of the targets of all proxies")
-                .answers(Shape.listOf(HealthView.class))
-                .byListing(request ->
-                        RouteResponse.ok(health(node.operations().proxies().list()))));
-        routes.add(Route.get("health/{proxy}", "Health and weights of a proxy's targets")
-                .with("proxy", "name of the proxy")
-                .answers(Shape.of(HealthView.class))
-                .byListing(request -> RouteResponse.ok(health(ProxyRoutes.require(node, request.path("proxy"))))));
-        routes.add(Route.put("health/{proxy}/{target}", "Declare a target healthy or down, whatever its checks say")
-                .with("proxy", "name of the proxy")
-                .with("target", TARGET)
-                .takes(Shape.of(ForceView.class))
-                .answers(Shape.of(HealthView.class))
-                .by(this::force));
-        routes.add(Route.get("drains", "All drains, also those that are over until their target serves again")
-                .answers(Shape.listOf(DrainView.class))
-                .byListing(request ->
-                        RouteResponse.ok(views(node.operations().drains().list()))));
-        routes.add(Route.post("drains", "Drain a target: no new connections, the existing ones go on")
-                .takes(Shape.config("DrainRequest"))
-                .creates(Shape.listOf(DrainView.class))
-                .by(this::drain));
-        routes.add(Route.get("drains/{target}", "The drains of a target, one for each proxy")
-                .with("target", TARGETS)
-                .answers(Shape.listOf(DrainView.class))
-                .by(request -> RouteResponse.ok(
-                        drains(request.path("target"), targets(request.path("target"), Optional.empty())))));
-        routes.add(Route.delete("drains/{target}", "Give a drained target its weight back")
-                .with("target", TARGETS)
-                .query("proxy", PROXY, Shape.of(String.class))
-                .by(this::undrain));
-        routes.add(Route.get("circuits", "The circuits of all targets")
-                .answers(Shape.listOf(CircuitView.class))
-                .byListing(request -> RouteResponse.ok(node.operations().circuits().list().stream()
-                        .map(TargetViews::of)
-                        .toList())));
-        for (CircuitAction action : CircuitAction.values()) {
-            String word = action.name().toLowerCase(Locale.ROOT);
-            routes.add(Route.post("circuits/{target}/" + word, summary(action))
-                    .with("target", TARGET)
-                    .query("proxy", PROXY, Shape.of(String.class))
-                    .by(request -> circuit(request, action)));
-        }
-        return routes;
+        Circuits circuits = node.operations().circuits();
+        return List.of(
+                Route.get("health", "Health and weights of the targets of all proxies")
+                        .returnsList(
+                                HealthView.class,
+                                _ -> health(node.operations().proxies().list()))
+                        .withRowMemory(),
+                Route.get("health/{proxy}", "Health and weights of a proxy's targets")
+                        .returns(HealthView.class, request -> health(node.proxy(request.path("proxy"))))
+                        .withRowMemory(),
+                Route.put("health/{proxy}/{target}", "Declare a target healthy or down, whatever its checks say")
+                        .with("target", TARGET)
+                        .takes(Shape.of(ForceView.class))
+                        .returns(HealthView.class, this::force),
+                Route.get("drains", "All drains, also those that are over until their target serves again")
+                        .returnsList(
+                                DrainView.class,
+                                _ -> views(node.operations().drains().list()))
+                        .withRowMemory(),
+                Route.post("drains", "Drain a target: no new connections, the existing ones go on")
+                        .takes(Shape.config("DrainRequest"))
+                        .creates(Shape.listOf(DrainView.class))
+                        .by(this::drain),
+                Route.get("drains/{target}", "The drains of a target, one for each proxy")
+                        .with("target", TARGETS)
+                        .returnsList(
+                                DrainView.class,
+                                request -> drains(
+                                        request.path("target"), targets(request.path("target"), Optional.empty()))),
+                Route.delete("drains/{target}", "Give a drained target its weight back")
+                        .with("target", TARGETS)
+                        .query("proxy", PROXY)
+                        .by(this::undrain),
+                Route.get("circuits", "The circuits of all targets")
+                        .returnsList(
+                                CircuitView.class,
+                                _ -> node.operations().circuits().list().stream()
+                                        .map(TargetViews::of)
+                                        .toList())
+                        .withRowMemory(),
+                circuit(
+                        "open",
+                        "Open a target's circuit until it is closed manually",
+                        circuits::open,
+                        "open until it is closed by hand"),
+                circuit("close", "Close a target's circuit", circuits::close, "closed"),
+                circuit(
+                        "reset",
+                        "Close a target's circuit and reset its counters",
+                        circuits::reset,
+                        "closed, and nothing is counted"));
     }
 
-    private static String summary(CircuitAction action) {
-        return switch (action) {
-            case OPEN -> "Cut a target off until it is closed by hand";
-            case CLOSE -> "Let a target that was cut off serve again";
-            case RESET -> "Forget what was counted of a target, and let it serve";
-        };
+    private static Route circuit(
+            String action, String summary, BiConsumer<Optional<String>, Endpoint> change, String result) {
+        return Route.post("circuits/{target}/" + action, summary)
+                .with("target", TARGET)
+                .query("proxy", PROXY)
+                .by(request -> {
+                    Endpoint target = target(request.path("target"));
+                    change.accept(request.query("proxy"), target);
+                    return RouteResponse.done("the circuit of " + target + " is " + result);
+                });
     }
 
     private HealthView health(ProxyStatus proxy) {
@@ -132,9 +130,9 @@ final class TargetRoutes {
         }
     }
 
-    private RouteResponse force(Request request) {
+    private HealthView force(Request request) {
         String proxy = request.path("proxy");
-        ProxyRoutes.require(node, proxy);
+        node.proxy(proxy);
         Endpoint target = target(request.path("target"));
         Fields fields = request.fields();
         String status = fields.oneOf("status", List.of("healthy", "unhealthy", "auto"));
@@ -145,7 +143,7 @@ final class TargetRoutes {
         } else {
             node.operations().health().force(proxy, target, status.equals("healthy"));
         }
-        return RouteResponse.ok(health(ProxyRoutes.require(node, proxy)));
+        return health(node.proxy(proxy));
     }
 
     private List<DrainView> views(List<DrainReport> drains) {
@@ -197,7 +195,7 @@ final class TargetRoutes {
             return called;
         }
         if (TargetName.of(text).isPresent()) {
-            proxy.ifPresent(name -> ProxyRoutes.require(node, name));
+            proxy.ifPresent(node::proxy);
             throw new RefusedException(
                     RefusedException.Reason.UNKNOWN_TARGET, "no target has the address or name " + text);
         }
@@ -220,26 +218,5 @@ final class TargetRoutes {
         if (refusals.size() == targets.size()) {
             throw refusals.getFirst();
         }
-    }
-
-    private RouteResponse circuit(Request request, CircuitAction action) {
-        Endpoint target = target(request.path("target"));
-        Optional<String> proxy = request.query("proxy");
-        Circuits circuits = node.operations().circuits();
-        String state = switch (action) {
-            case OPEN -> {
-                circuits.open(proxy, target);
-                yield "open until it is closed by hand";
-            }
-            case CLOSE -> {
-                circuits.close(proxy, target);
-                yield "closed";
-            }
-            case RESET -> {
-                circuits.reset(proxy, target);
-                yield "closed, and nothing is counted";
-            }
-        };
-        return RouteResponse.done("the circuit of " + target + " is " + state);
     }
 }

@@ -1,7 +1,6 @@
 package io.weir.admin.routes;
 
 import io.weir.admin.ManagedNode;
-import io.weir.api.Operations;
 import io.weir.api.Stats;
 import io.weir.api.Stats.TargetTraffic;
 import io.weir.model.Endpoint;
@@ -14,17 +13,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.locks.ReentrantLock;
 
 /** Traffic of targets. Each answer reads all counters, so only one request is handled at a time. */
-public final class TrafficRoutes {
-
-    private final ManagedNode node;
-    private final ReentrantLock reading = new ReentrantLock();
-
-    TrafficRoutes(ManagedNode node) {
-        this.node = node;
-    }
+public record TrafficRoutes(ManagedNode node) {
 
     /**
      * Counters of a target. A counter that falls has restarted.
@@ -81,26 +72,18 @@ public final class TrafficRoutes {
 
     List<Route> routes() {
         return List.of(Route.get("traffic", "Connections, packets and bytes of targets, as the data path counts them")
-                .answers(Shape.of(TrafficView.class))
-                .byListing(request -> RouteResponse.ok(traffic())));
+                .returns(TrafficView.class, _ -> traffic())
+                .withRowMemory());
     }
 
-    private TrafficView traffic() {
-        reading.lock();
-        try {
-            return view(node.operations(), node.stats());
-        } finally {
-            reading.unlock();
-        }
-    }
-
-    private TrafficView view(Operations operations, Stats stats) {
+    private synchronized TrafficView traffic() {
+        Stats stats = node.stats();
         Map<ProxyTarget, Traffic> byProxy = stats.trafficByProxy();
         TargetTraffic traffic = stats.traffic();
         return new TrafficView(
                 traffic.opened().values().stream().mapToLong(Long::longValue).sum(),
                 view(traffic.sum()),
-                operations.status().proxies().stream()
+                node.operations().status().proxies().stream()
                         .flatMap(proxy -> proxy.endpoints()
                                 .map(endpoint -> new ProxyTarget(proxy.proxy().name(), endpoint)))
                         .map(target -> new TargetTrafficView(

@@ -11,7 +11,6 @@ import io.weir.model.WebOrigin;
 import java.net.URI;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 
@@ -91,13 +90,12 @@ final class Authenticator {
                 .orElseThrow(() -> {
                     refused.add(Reason.TOO_MANY_WRONG_KEYS, caller.address());
                     return new HttpError(
-                            429,
-                            "too-many-wrong-keys",
-                            "too many wrong keys came from " + caller.address()
-                                    + ": no key from there is looked at now; try again in some seconds, or on the node's"
-                                    + " host",
-                            List.of(),
-                            Map.of("Retry-After", "1"));
+                                    429,
+                                    "too-many-wrong-keys",
+                                    "too many wrong keys came from " + caller.address()
+                                            + ": no key from there is looked at now; try again in some seconds, or on the node's"
+                                            + " host")
+                            .withHeader("Retry-After", "1");
                 });
         if (grant == Grant.NONE) {
             throw unauthorized(Reason.WRONG_KEY, caller, "the key is not valid");
@@ -107,7 +105,7 @@ final class Authenticator {
 
     private HttpError unauthorized(Reason reason, Caller caller, String message) {
         refused.add(reason, caller.address());
-        return new HttpError(401, "unauthorized", message, List.of(), Map.of("WWW-Authenticate", "Bearer"));
+        return new HttpError(401, "unauthorized", message).withHeader("WWW-Authenticate", "Bearer");
     }
 
     private HttpError refusal(Reason reason, Caller caller, String code, String message) {

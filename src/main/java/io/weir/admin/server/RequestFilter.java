@@ -9,8 +9,6 @@ import io.weir.admin.routes.Request;
 import io.weir.admin.routes.Route;
 import io.weir.admin.routes.Route.Access;
 import io.weir.admin.routes.RouteTable;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -79,11 +77,10 @@ final class RequestFilter {
         if (!(rights == Access.ANYONE ? strangersRate : rate).allows(System.nanoTime())) {
             refused.add(Reason.TOO_MANY_REQUESTS, caller.address());
             throw new HttpError(
-                    429,
-                    "too-many-requests",
-                    "more than " + REQUESTS_PER_SECOND + " requests a second; try again",
-                    List.of(),
-                    Map.of("Retry-After", "1"));
+                            429,
+                            "too-many-requests",
+                            "more than " + REQUESTS_PER_SECOND + " requests a second; try again")
+                    .withHeader("Retry-After", "1");
         }
         return rights;
     }
@@ -107,12 +104,8 @@ final class RequestFilter {
     private static void refuseUnknown(String method, String path, Set<String> methods) {
         if (!methods.isEmpty()) {
             String allowed = String.join(", ", methods);
-            throw new HttpError(
-                    405,
-                    "method-not-allowed",
-                    method + " is not for this path; it takes " + allowed,
-                    List.of(),
-                    Map.of("Allow", allowed));
+            throw new HttpError(405, "method-not-allowed", method + " is not for this path; it takes " + allowed)
+                    .withHeader("Allow", allowed);
         }
         throw new HttpError(404, "unknown-path", "there is no such path; GET /api/v1/openapi.json lists them");
     }

@@ -18,7 +18,6 @@ import io.weir.model.NodeId;
 import io.weir.model.Plural;
 import io.weir.model.ProxyOption;
 import io.weir.model.ProxyTarget;
-import io.weir.model.Settings;
 import io.weir.model.SourceRoute.Source;
 import io.weir.model.TargetOptions;
 import io.weir.policy.Cause;
@@ -211,8 +210,9 @@ public final class TargetViews {
         }
 
         private boolean isRoundRobin() {
-            Settings settings = node.operations().status().settings().orElse(Settings.DEFAULT);
-            return !proxy.proxy().sessionPersistence() && proxy.proxy().algorithm(settings) == Algorithm.ROUND_ROBIN;
+
+            return !proxy.proxy().sessionPersistence()
+                    && proxy.proxy().algorithm(node.settings()) == Algorithm.ROUND_ROBIN;
         }
 
         private String reason(TargetStatus status, ReasonKind kind, TargetOptions options) {

@@ -13,13 +13,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Proxies, routes, targets and interfaces as JSON. */
-public final class Views {
-
-    private final ConfigCodec codec;
-
-    public Views(ConfigCodec codec) {
-        this.codec = codec;
-    }
+public record Views(ConfigCodec codec) {
 
     /**
      * @param targetId address or name and port, as configured
