@@ -25,7 +25,7 @@ final class DataPathMetrics {
         this.counts = counts;
     }
 
-    void addTo(Page page, Snapshot snapshot, Map<ProxyTarget, Backend> backends) {
+    void addTo(Page page, Snapshot snapshot, Map<ProxyTarget, MetricTarget> backends) {
         MetricFamily verdicts = page.counter(
                 "lb_verdicts_total", "Packets not forwarded normally, by verdict and reason.", "verdict", "reason");
         counts.verdicts().forEach(of -> verdicts.add(of.packets(), of.verdict(), of.reason()));
@@ -69,11 +69,15 @@ final class DataPathMetrics {
     }
 
     /** With source NAT, each target can use all ports of each source address, independently of other targets. */
-    private void addSourcePorts(Page page, Snapshot snapshot, Map<ProxyTarget, Backend> backends) {
+    private void addSourcePorts(Page page, Snapshot snapshot, Map<ProxyTarget, MetricTarget> backends) {
         MetricFamily used = page.gauge(
-                "lb_source_ports_used", "Source ports used by established connections to a backend.", Backend.LABELS);
+                "lb_source_ports_used",
+                "Source ports used by established connections to a backend.",
+                MetricTarget.LABELS);
         MetricFamily limit = page.gauge(
-                "lb_source_ports_limit", "Source ports that this node can allocate for a backend.", Backend.LABELS);
+                "lb_source_ports_limit",
+                "Source ports that this node can allocate for a backend.",
+                MetricTarget.LABELS);
         if (snapshot.proxies().stream().noneMatch(status -> status.proxy().translatesSource())) {
             return;
         }

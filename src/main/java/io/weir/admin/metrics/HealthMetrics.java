@@ -16,11 +16,11 @@ import java.util.Optional;
 /** The metrics of health, health checks and circuit breakers, for each target of a proxy. */
 record HealthMetrics(CheckLatencies latencies) {
 
-    void addTo(Page page, Snapshot snapshot, Map<ProxyTarget, Backend> backends) {
+    void addTo(Page page, Snapshot snapshot, Map<ProxyTarget, MetricTarget> backends) {
         MetricFamily health = page.gauge(
                 "lb_backend_health",
                 "Backend health status (1=healthy or without checks, 0=unhealthy or not checked yet).",
-                Backend.LABELS);
+                MetricTarget.LABELS);
         MetricFamily checks = page.add(
                 "lb_health_check_latency_seconds",
                 Type.HISTOGRAM,
@@ -32,11 +32,13 @@ record HealthMetrics(CheckLatencies latencies) {
                 .forEach((target, times) ->
                         checks.add(times, target.proxy(), target.endpoint().toString()));
         MetricFamily state = page.gauge(
-                "lb_circuit_breaker_state", "Circuit breaker state (0=closed, 1=half-open, 2=open).", Backend.LABELS);
+                "lb_circuit_breaker_state",
+                "Circuit breaker state (0=closed, 1=half-open, 2=open).",
+                MetricTarget.LABELS);
         MetricFamily rate = page.gauge(
                 "lb_circuit_breaker_error_rate",
                 "Share of a backend's connections that failed, as its circuit breaker counts them (0 to 1).",
-                Backend.LABELS);
+                MetricTarget.LABELS);
         backends.forEach((target, backend) -> {
             List<String> labels = backend.labels();
             health.add(isHealthy(snapshot, target) ? 1 : 0, labels);
@@ -63,7 +65,7 @@ record HealthMetrics(CheckLatencies latencies) {
                 .orElse(!isChecked);
     }
 
-    private static boolean hasCircuit(Snapshot snapshot, ProxyTarget target, Backend backend) {
+    private static boolean hasCircuit(Snapshot snapshot, ProxyTarget target, MetricTarget backend) {
         return snapshot.conditions().circuits().containsKey(target)
                 || backend.status()
                         .proxy()

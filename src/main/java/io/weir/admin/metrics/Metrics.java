@@ -101,7 +101,7 @@ public final class Metrics {
      */
     synchronized List<MetricFamily> families() {
         Snapshot snapshot = snapshots.get();
-        Map<ProxyTarget, Backend> backends = Backend.all(snapshot);
+        Map<ProxyTarget, MetricTarget> backends = MetricTarget.all(snapshot);
         MetricFamily.Page page = new MetricFamily.Page();
         node.addState(page, snapshot);
         traffic.addTo(page, snapshot, backends);

@@ -49,7 +49,7 @@ final class TrafficMetrics {
         this.latencies = latencies;
     }
 
-    void addTo(Page page, Snapshot snapshot, Map<ProxyTarget, Backend> backends) {
+    void addTo(Page page, Snapshot snapshot, Map<ProxyTarget, MetricTarget> backends) {
         Map<Integer, Traffic> traffic = counts.targets(snapshot.targets().keySet());
         Map<Place, Connections> connections = counts.connections();
         Map<Place, Traffic> byProxy = counts.trafficByProxy(snapshot.targets().keySet());
@@ -101,7 +101,7 @@ final class TrafficMetrics {
                 "lb_backend_bytes_total", "Bytes transferred by the proxy, with IP headers.", PROXY_DIRECTED);
         MetricFamily packets =
                 page.counter("lb_backend_packets_total", "Packets transferred by the proxy.", PROXY_DIRECTED);
-        proxyVolumes.settle(rows).forEach((target, row) -> add(packets, bytes, row, Backend.labelsOf(target)));
+        proxyVolumes.settle(rows).forEach((target, row) -> add(packets, bytes, row, MetricTarget.labelsOf(target)));
     }
 
     private void addProxyConnections(
@@ -109,7 +109,7 @@ final class TrafficMetrics {
             Snapshot snapshot,
             Map<Integer, Endpoint> targets,
             Map<Place, Connections> connections,
-            Map<ProxyTarget, Backend> backends) {
+            Map<ProxyTarget, MetricTarget> backends) {
         Map<ProxyTarget, Long> active = new LinkedHashMap<>();
         Map<ProxyTarget, Map<Place, long[]>> rows = new LinkedHashMap<>();
         backends.forEach((target, backend) -> {
@@ -123,10 +123,10 @@ final class TrafficMetrics {
             rows.merge(target, Map.of(place, new long[] {of.opened()}), TrafficMetrics::union);
         }));
         MetricFamily open = page.gauge(
-                "lb_backend_connections", "Open connections to a backend through the proxy.", Backend.LABELS);
-        active.forEach((target, count) -> open.add(count, Backend.labelsOf(target)));
-        MetricFamily opened = page.counter("lb_new_connections_total", "Connections opened.", Backend.LABELS);
-        openings.settle(rows).forEach((target, row) -> opened.add(row[0], Backend.labelsOf(target)));
+                "lb_backend_connections", "Open connections to a backend through the proxy.", MetricTarget.LABELS);
+        active.forEach((target, count) -> open.add(count, MetricTarget.labelsOf(target)));
+        MetricFamily opened = page.counter("lb_new_connections_total", "Connections opened.", MetricTarget.LABELS);
+        openings.settle(rows).forEach((target, row) -> opened.add(row[0], MetricTarget.labelsOf(target)));
     }
 
     private static long[] row(Traffic traffic) {

@@ -15,19 +15,19 @@ import java.util.TreeMap;
  * @param index the target's index in the data path; 0 while it has none
  * @param labels the values of {@link #LABELS}
  */
-record Backend(ProxyStatus status, int index, List<String> labels) {
+record MetricTarget(ProxyStatus status, int index, List<String> labels) {
 
     static final String[] LABELS = {"proxy_name", "target_ip", "target_port"};
 
     /** The targets of all proxies, sorted. A target that is in several groups of a proxy is listed once. */
-    static Map<ProxyTarget, Backend> all(Snapshot snapshot) {
-        Map<ProxyTarget, Backend> all = new TreeMap<>();
+    static Map<ProxyTarget, MetricTarget> all(Snapshot snapshot) {
+        Map<ProxyTarget, MetricTarget> all = new TreeMap<>();
         for (ProxyStatus status : snapshot.proxies()) {
             status.allTargets()
                     .forEach(target -> target.endpoint()
                             .ifPresent(endpoint -> all.computeIfAbsent(
                                     new ProxyTarget(status.proxy().name(), endpoint),
-                                    key -> new Backend(status, target.index(), labelsOf(key)))));
+                                    key -> new MetricTarget(status, target.index(), labelsOf(key)))));
         }
         return new LinkedHashMap<>(all);
     }
