@@ -3,23 +3,19 @@ package io.weir.probe;
 
 import io.weir.model.HealthCheck;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** One kind of health check. */
-sealed interface Check
-        permits NoCheck,
-                StreamCheck,
-                HttpCheck,
-                UdpCheck,
-                DnsCheck,
-                MysqlCheck,
-                PostgresCheck,
-                RedisCheck,
-                SmtpCheck,
-                PingCheck,
-                CommandCheck {
+/**
+ * One kind of health check. To add a kind, add a constant to {@link HealthCheck.Type}, implement this interface, and add a
+ * case to {@link #of}. The compiler reports each switch that lacks the new constant.
+ */
+interface Check {
+
+    /** The result of a check that was cancelled because the node is stopping. */
+    CheckResult CANCELLED = new CheckResult.NotMade("health checks have ended");
 
     /** @throws IOException if the target does not answer, or not as it should */
     CheckResult run(Probe probe, CheckConnection connection) throws IOException;
@@ -27,7 +23,7 @@ sealed interface Check
     /** @param commands see {@link io.weir.model.Settings#commands} */
     static Check of(HealthCheck.Type type, Supplier<Map<String, List<String>>> commands, ProcessReaper reaper) {
         return switch (type) {
-            case NONE -> new NoCheck();
+            case NONE -> (_, _) -> new CheckResult.Passed(Duration.ZERO, "not checked");
             case TCP, TLS -> new StreamCheck();
             case HTTP, HTTPS -> new HttpCheck();
             case UDP -> new UdpCheck();

@@ -179,7 +179,7 @@ final class CheckConnection implements AutoCloseable {
      */
     CheckResult failureResult(IOException failure) {
         if (abandoned) {
-            return new CheckResult.NotMade("health checks have ended");
+            return Check.CANCELLED;
         }
         CheckResult result = expired && !(failure instanceof SendExpect.UnexpectedException)
                 ? new CheckResult.Failed(

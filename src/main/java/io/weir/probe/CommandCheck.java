@@ -22,7 +22,7 @@ record CommandCheck(Map<String, List<String>> commands, ProcessReaper reaper) im
             Program.Outcome outcome =
                     Program.run(words, environment, probe.check().timeout(), reaper);
             if (reaper.isClosed()) { // it may have killed the program
-                return new CheckResult.NotMade("health checks have ended");
+                return CANCELLED;
             }
             CheckError error = outcome.exitCode().isPresent() ? CheckError.UNEXPECTED_STATUS : CheckError.TIMEOUT;
             return outcome.isSuccess()
@@ -32,7 +32,7 @@ record CommandCheck(Map<String, List<String>> commands, ProcessReaper reaper) im
             return new CheckResult.NotMade("the command \"" + name + "\" does not start: " + unstarted.getMessage());
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
-            return new CheckResult.NotMade("health checks have ended");
+            return CANCELLED;
         }
     }
 }

@@ -75,7 +75,7 @@ public final class HealthChecks implements AutoCloseable {
                 running.remove(connection);
             }
         } catch (RejectedExecutionException closed) {
-            return new CheckResult.NotMade("health checks have ended");
+            return Check.CANCELLED;
         } catch (RuntimeException unforeseen) {
             return new CheckResult.NotMade("the check failed: " + unforeseen);
         }

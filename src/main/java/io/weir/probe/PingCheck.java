@@ -28,7 +28,7 @@ record PingCheck() implements Check {
             throw new IOException(String.valueOf(failed.getCause()), failed);
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
-            return new CheckResult.NotMade("health checks have ended");
+            return CANCELLED;
         }
     }
 }

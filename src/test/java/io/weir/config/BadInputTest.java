@@ -3,14 +3,21 @@ package io.weir.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.weir.model.HealthCheck;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
 /** The scenarios of {@code bad-input.txt}: the errors that an operator sees after a mistake. */
 final class BadInputTest {
+
+    private static final String CHECK_TYPES = Stream.of(HealthCheck.Type.values())
+            .map(type -> ":" + type.name().toLowerCase(Locale.ROOT))
+            .collect(Collectors.joining(" or "));
 
     private record Scenario(String sentence, String config, List<String> errors) {
         static Scenario parse(String text) {
@@ -20,6 +27,7 @@ final class BadInputTest {
                     text.substring(0, body),
                     text.substring(body + 1, dashes),
                     text.substring(dashes + 3)
+                            .replace("CHECK_TYPES", CHECK_TYPES)
                             .lines()
                             .filter(line -> !line.isBlank())
                             .toList());

@@ -4,16 +4,20 @@ package io.weir.probe;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.model.Endpoint;
+import io.weir.model.HealthCheck;
 import io.weir.testing.Edns;
 import java.io.BufferedReader;
+import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.Writer;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -139,5 +143,16 @@ class KindsOfChecksTest {
 
     private CheckResult run(Endpoint target, String keys) {
         return checks.run(new Probe(target, Edns.check(keys)));
+    }
+
+    @Test
+    void the_manual_has_a_table_row_for_every_type() throws IOException {
+        List<String> firstCells = Files.readAllLines(Path.of("docs/health-checks.md")).stream()
+                .filter(line -> line.startsWith("| `:"))
+                .map(line -> line.substring(0, line.indexOf('|', 1)))
+                .toList();
+        assertThat(HealthCheck.Type.values())
+                .allSatisfy(type -> assertThat(firstCells)
+                        .anyMatch(cell -> cell.contains("`:" + type.name().toLowerCase(Locale.ROOT) + "`")));
     }
 }

@@ -5,12 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.admin.Rig;
 import io.weir.admin.routes.Route;
 import io.weir.admin.routes.Route.Access;
+import io.weir.model.HealthCheck;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -136,9 +140,10 @@ class KnownParametersTest {
         assertThat(Rig.json(rig.put("/api/v1/proxies/web/targets", target))
                         .path("error")
                         .asText())
-                .isEqualTo(
-                        "health-check.type: found the string \":http\"; write \"tcp\" or \"http\" or \"https\" or"
-                                + " \"none\" or \"tls\" or \"udp\" or \"dns\" or \"mysql\" or \"postgres\" or \"redis\" or \"smtp\" or \"ping\" or \"command\"");
+                .isEqualTo("health-check.type: found the string \":http\"; write "
+                        + Stream.of(HealthCheck.Type.values())
+                                .map(type -> '"' + type.name().toLowerCase(Locale.ROOT) + '"')
+                                .collect(Collectors.joining(" or ")));
     }
 
     /** Requests that Java's client refuses to send, but curl does not. */
