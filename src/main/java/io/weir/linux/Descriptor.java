@@ -11,7 +11,7 @@ public final class Descriptor implements AutoCloseable {
         this.number = new AtomicInteger(number);
     }
 
-    /** @throws IllegalStateException once closed */
+    /** @throws IllegalStateException if the descriptor is closed */
     public int number() {
         int open = number.get();
         if (open < 0) {

@@ -40,10 +40,10 @@ public final class FileChanges implements AutoCloseable {
 
     private static final int RENAMED = MOVED_FROM | MOVED_TO | CREATE | DELETE;
 
-    /** The number that stands for no watch. */
+    /** The watch descriptor that means no watch. */
     private static final int NONE = -1;
 
-    /** Bytes of struct inotify_event before the name. */
+    /** The size of struct inotify_event without the name. */
     private static final int HEADER = 16;
 
     private static final int BUFFER = 16 << 10;
@@ -69,10 +69,10 @@ public final class FileChanges implements AutoCloseable {
     }
 
     /**
-     * Watches these directories and no others. A directory that does not exist is left out, so the caller must also
-     * watch its parent. Call it on the thread that waits.
+     * Replaces the set of watched directories. A missing directory is skipped, so the caller must also watch its
+     * parent. Call it on the waiting thread.
      *
-     * @param written a file; while a process writes to it, no changes are reported
+     * @param written the watched file; no changes are reported while a process writes to it
      */
     public void watch(Set<Path> wanted, Path written) {
         Map<Integer, Path> watched = new HashMap<>();
@@ -104,16 +104,15 @@ public final class FileChanges implements AutoCloseable {
 
     private void remove(int watch) {
         if (watch >= 0) {
-            REMOVE.callErrno(queue.number(), watch); // fails if the deletion of the path has ended the watch
+            REMOVE.callErrno(queue.number(), watch); // fails harmlessly if deleting the path has removed the watch
         }
     }
 
     /**
-     * Waits for changes. All changes that have arrived are reported together, and none while the watched file is
-     * written to.
+     * Waits for changes, and returns all that have arrived. Keeps waiting while the watched file is being written.
      *
-     * @param again whether to return after the present writing, even without a further change
-     * @return the changed entries; empty once closed
+     * @param again whether to return after the current write, even without a further change
+     * @return the changed entries; empty after {@link #close}
      */
     public Optional<Set<DirectoryEntry>> await(boolean again) {
         Set<DirectoryEntry> entries = new HashSet<>();
@@ -160,7 +159,7 @@ public final class FileChanges implements AutoCloseable {
                 .filter(found -> (mask & CREATE) == 0 || !isBeingWritten(found))
                 .ifPresent(entries::add);
         if ((mask & RENAMED) != 0) {
-            writing = false; // the file that was written to may have lost its name
+            writing = false; // the file that was being written may have been renamed or removed
         }
         if ((mask & WATCH_REMOVED) != 0) {
             directories.remove(watch);

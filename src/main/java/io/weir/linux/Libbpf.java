@@ -54,7 +54,7 @@ public final class Libbpf {
                             Libbpf.class,
                             "print",
                             MethodType.methodType(int.class, int.class, MemorySegment.class, MemorySegment.class));
-            // A va_list goes as a pointer on x86-64 (an array) and on arm64 (a structure above 16 bytes).
+            // A va_list is passed as a pointer on x86-64 (an array) and on arm64 (a struct of more than 16 bytes).
             MemorySegment callback = Linker.nativeLinker()
                     .upcallStub(
                             print,

@@ -79,8 +79,8 @@ public final class Libc {
     }
 
     /**
-     * Allocates memory without touching its pages; freed when the arena closes. Not by malloc: once that has freed so large
-     * a block, it keeps twice as much of all that is freed later (M_MMAP_THRESHOLD in mallopt(3)).
+     * Allocates memory without touching its pages; it is freed when the arena closes. Uses mmap, because after malloc
+     * frees such a large block, it retains up to twice that much freed memory (M_MMAP_THRESHOLD in mallopt(3)).
      */
     public static MemorySegment allocate(long bytes, Arena arena) {
         MemorySegment address = (MemorySegment) MMAP.checkErrno(

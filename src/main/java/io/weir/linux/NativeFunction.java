@@ -18,12 +18,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A function of a C library. A call takes about a microsecond, because the arguments are boxed. This is enough for
- * rare calls. The few frequent calls use {@link #hot} and {@code invokeExact}.
+ * A function of a C library. A call takes about a microsecond, because the arguments are boxed. The few frequent calls
+ * use {@link #hot} and {@code invokeExact} instead.
  *
- * <p>Java generates a dozen classes for each signature that it links, and forty signatures would be a fifth of a start. So
- * all functions are called by one. On 64-bit Linux each integer or pointer is passed in a word of its own, variadic or
- * not, and a function ignores the words after its last argument.
+ * <p>Java generates a dozen classes for each signature that it links, and forty signatures would take a fifth of the
+ * start time. So all functions share one signature. On 64-bit Linux, each integer or pointer is passed in its own word,
+ * also to variadic functions, and a function ignores extra words.
  */
 @SuppressWarnings("restricted") // this package exists for native access
 public final class NativeFunction {
@@ -34,7 +34,7 @@ public final class NativeFunction {
 
     private static final int WORDS = 7;
 
-    /** The words are declared as pointers, so that Java keeps the memory of those that are pointers open during the call. */
+    /** The words are declared as pointers, so that Java keeps pointer arguments' memory alive during the call. */
     private static final MethodHandle CALL = LINKER.downcallHandle(
             FunctionDescriptor.of(JAVA_LONG, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS),
             Linker.Option.captureCallState("errno"),

@@ -18,14 +18,14 @@ import java.util.Optional;
 @SuppressWarnings("restricted") // this package exists for native access
 public final class NativeGcm {
 
-    /** Empty on a host without the library, which is loaded when this is first read. */
+    /** Empty if the host lacks libcrypto. The library is loaded when this field is first read. */
     public static final Optional<NativeGcm> OF_THIS_HOST = load();
 
     private static final int TAG_BYTES = 16;
     private static final int GET_TAG = 0x10;
     private static final int SET_TAG = 0x11;
 
-    /** The library would free its tables at the exit, while threads may still use them. */
+    /** Stops libcrypto from freeing its tables at exit, while threads may still use them. */
     private static final long NO_ATEXIT = 0x80000;
 
     private final MemorySegment cipher;
@@ -62,7 +62,7 @@ public final class NativeGcm {
         }
     }
 
-    /** Encrypts {@code length} bytes in place, and writes the tag behind them. */
+    /** Encrypts {@code length} bytes in place, and appends the tag. */
     public void seal(byte[] key, byte[] nonce, byte[] bytes, int offset, int length) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment text = arena.allocate((long) length + TAG_BYTES);
@@ -75,9 +75,9 @@ public final class NativeGcm {
     }
 
     /**
-     * Decrypts {@code length} bytes, of which the last are the tag.
+     * Decrypts {@code length} bytes that end with the tag.
      *
-     * @return the number of bytes written to {@code out}; -1 if the tag is wrong, and then none is written
+     * @return the number of bytes written to {@code out}; -1 if the tag is wrong, in which case nothing is written
      */
     public int open(byte[] key, byte[] nonce, byte[] sealed, int length, byte[] out) {
         try (Arena arena = Arena.ofConfined()) {
@@ -91,7 +91,7 @@ public final class NativeGcm {
         }
     }
 
-    /** @param text is changed in place, and ends with the tag */
+    /** @param text the data followed by the tag; changed in place */
     private boolean apply(boolean encrypt, byte[] key, byte[] nonce, MemorySegment text, Arena arena) {
         int length = (int) text.byteSize() - TAG_BYTES;
         MemorySegment tag = text.asSlice(length);

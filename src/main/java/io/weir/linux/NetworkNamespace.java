@@ -17,9 +17,9 @@ public final class NetworkNamespace {
 
     /**
      * @param namespace a file in /run/netns, or /proc/PID/ns/net
-     * @param work also the threads that it starts run in the namespace
+     * @param work the task; threads that it starts also run in the namespace
      * @throws KernelException if the namespace cannot be entered
-     * @throws Exception from the work
+     * @throws Exception if the task throws it
      */
     public static <T> T run(Path namespace, Callable<T> work) throws Exception {
         CompletableFuture<T> result = new CompletableFuture<>();

@@ -10,7 +10,7 @@ public final class NotifySocket {
     private static final int AF_UNIX = 1;
     private static final int MSG_NOSIGNAL = 0x4000;
 
-    /** Of struct sockaddr_un: the family, then the path. */
+    /** struct sockaddr_un has the family, followed by the path. */
     private static final int FAMILY_BYTES = 2;
 
     private static final int PATH_BYTES = 108;
@@ -18,10 +18,10 @@ public final class NotifySocket {
     private NotifySocket() {}
 
     /**
-     * Sends one message. Waits while the receiver's queue is full.
+     * Sends one message. Blocks while the receiver's queue is full.
      *
-     * @param path of the socket; one that begins with {@code @} is not in the file system
-     * @throws KernelException if nobody takes it
+     * @param path the socket's path; a leading {@code @} means the abstract namespace
+     * @throws KernelException if there is no receiver
      */
     public static void send(String path, String message) {
         transmit(path, message, MSG_NOSIGNAL);

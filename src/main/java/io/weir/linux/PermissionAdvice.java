@@ -26,7 +26,7 @@ public final class PermissionAdvice {
 
     private PermissionAdvice() {}
 
-    /** Whether the calling thread has all capabilities that loading and attaching programs takes. */
+    /** Whether the calling thread has all capabilities needed to load and attach programs. */
     public static boolean hasCapabilities() {
         return advice().equals(REFUSED);
     }

@@ -10,7 +10,6 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import org.junit.jupiter.api.Test;
 
-/** Functions of all signatures are called by one. */
 class NativeFunctionTest {
 
     private static final NativeFunction ATOI = NativeFunction.libc("atoi", JAVA_INT, ADDRESS);
@@ -27,7 +26,7 @@ class NativeFunctionTest {
     }
 
     @Test
-    void a_result_has_its_own_width_and_a_failure_its_errno() {
+    void results_keep_their_width_and_failures_return_errno() {
         assertThat(NativeFunction.libc("labs", JAVA_LONG, JAVA_LONG).callErrno(-1L << 40))
                 .isEqualTo(1L << 40);
         assertThat(NativeFunction.libc("htonl", JAVA_INT, JAVA_INT).call(-1)).isEqualTo(-1);

@@ -22,18 +22,18 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 
-/** Finds a backend of direct server return that answers ARP for the VIP, and so draws the clients past the load balancer. */
+/** Finds direct server return backends that answer ARP for the VIP, so that clients bypass the load balancer. */
 final class ArpChecks {
 
     private static final int ARP = 0x0806;
     private static final int REQUEST = 1;
     private static final int SENDER_MAC = 8;
     private static final int SENDER_ADDRESS = 14;
-    private static final Duration PATIENCE = Duration.ofMillis(200);
+    private static final Duration TIMEOUT = Duration.ofMillis(200);
 
     private ArpChecks() {}
 
-    /** A backend does so if the answers for its own address and for the VIP come from the same MAC address. */
+    /** Reports each backend whose MAC address also answers ARP for the VIP. */
     static List<Finding> examine(List<Backend> backends, Network network) {
         Map<List<Object>, Set<Long>> known = new HashMap<>();
         List<Finding> findings = new ArrayList<>();
@@ -49,7 +49,7 @@ final class ArpChecks {
                 continue;
             }
             Function<IpAddress, Set<Long>> owners =
-                    address -> known.computeIfAbsent(List.of(link.get(), address), _ -> ask(link.get(), address));
+                    address -> known.computeIfAbsent(List.of(link.get(), address), _ -> probe(link.get(), address));
             if (!owners.apply(vip.get()).isEmpty()
                     && !Collections.disjoint(
                             owners.apply(vip.get()),
@@ -62,26 +62,29 @@ final class ArpChecks {
         return findings;
     }
 
-    /** The MAC addresses of the other hosts that claim an address. The question has no sender, so it changes nobody's cache (RFC 5227). */
-    private static Set<Long> ask(String link, IpAddress address) {
+    /**
+     * Returns the MAC addresses of other hosts that claim an address. Sends an ARP probe, which has no sender address
+     * and so changes no ARP cache (RFC 5227).
+     */
+    private static Set<Long> probe(String link, IpAddress address) {
         Set<Long> macs = new HashSet<>();
         try (PacketTap tap =
                 new PacketTap(SENDER_ADDRESS, ByteBuffer.wrap(address.bytes()).getInt())) {
-            NetworkInterface card = NetworkInterface.getByName(link);
-            if (card == null || card.getHardwareAddress() == null) {
+            NetworkInterface nic = NetworkInterface.getByName(link);
+            if (nic == null || nic.getHardwareAddress() == null) {
                 return macs;
             }
-            ByteBuffer question = ByteBuffer.allocate(28)
+            ByteBuffer request = ByteBuffer.allocate(28)
                     .putInt(0x0001_0800)
                     .putShort((short) 0x0604)
                     .putShort((short) REQUEST);
             tap.broadcast(
-                    card.getIndex(),
+                    nic.getIndex(),
                     ARP,
-                    question.put(card.getHardwareAddress())
+                    request.put(nic.getHardwareAddress())
                             .put(24, address.bytes())
                             .array());
-            for (long end = System.nanoTime() + PATIENCE.toNanos(); end - System.nanoTime() > 0; ) {
+            for (long end = System.nanoTime() + TIMEOUT.toNanos(); end - System.nanoTime() > 0; ) {
                 tap.next(Duration.ofNanos(end - System.nanoTime()))
                         .ifPresent(answer -> macs.add(answer.head().getLong(SENDER_MAC) >>> 16));
             }

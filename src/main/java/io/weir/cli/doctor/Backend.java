@@ -19,10 +19,10 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A target as it is asked, with an address and a port. */
+/** A target with the address and port that the doctor connects to. */
 record Backend(Endpoint endpoint, Proxy proxy) {
 
-    /** Those that a configuration names by address, each once. */
+    /** Returns the targets that are configured by IP address, without duplicates. */
     static List<Backend> of(Desired desired) {
         return desired.proxies().stream()
                 .flatMap(proxy -> proxy.groups()
@@ -38,7 +38,7 @@ record Backend(Endpoint endpoint, Proxy proxy) {
                 .toList();
     }
 
-    /** Of a target that has the ports of its clients. */
+    /** The port to test for a target that has no port of its own. */
     private static int checkedPort(Target target, Proxy proxy) {
         return target.healthCheck()
                 .flatMap(HealthCheck::port)
@@ -49,12 +49,12 @@ record Backend(Endpoint endpoint, Proxy proxy) {
         return proxy.listen().protocols().contains(Protocol.TCP);
     }
 
-    /** Empty without a route, and for a backend on this host. */
+    /** The interface that leads to the backend; empty if there is no route, or if the backend is on this host. */
     Optional<String> interfaceIn(Network network) {
         return endpoint.zone().or(() -> network.interfaceTo(endpoint.address()));
     }
 
-    /** Known only after something was sent to it. */
+    /** Reports a backend whose MAC address cannot be resolved. Call it after a packet was sent to the backend. */
     Optional<Finding> unresolved() {
         try (Neighbours neighbours = new Neighbours()) {
             return neighbours.isUnresolved(endpoint.address().bytes())

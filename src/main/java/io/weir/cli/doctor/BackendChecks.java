@@ -19,11 +19,11 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListSet;
 
-/** Whether backends are reached, and by which way they answer. */
+/** Checks that backends are reachable, and that their replies return through this host. */
 public final class BackendChecks {
 
-    /** Backends that are asked; each takes a thread. */
-    private static final int MOST = 64;
+    /** The maximum number of backends to test. Each needs a thread. */
+    private static final int MAX_BACKENDS = 64;
 
     private final Desired desired;
     private final Network network;
@@ -38,18 +38,18 @@ public final class BackendChecks {
         List<Backend> backends = Backend.of(desired);
         List<Finding> findings = new ArrayList<>();
         backends.stream()
-                .limit(MOST)
-                .map(backend -> CompletableFuture.supplyAsync(() -> ask(backend), Thread.ofPlatform()::start))
-                .toList() // all at once: each silent one takes seconds
+                .limit(MAX_BACKENDS)
+                .map(backend -> CompletableFuture.supplyAsync(() -> test(backend), Thread.ofPlatform()::start))
+                .toList() // start all first: a backend that does not answer takes seconds
                 .forEach(answer -> answer.join().ifPresent(findings::add));
-        if (backends.size() > MOST) {
-            findings.add(warning(
-                    "only " + MOST + " of " + backends.size() + " backends were asked: 'weir health' knows of all"));
+        if (backends.size() > MAX_BACKENDS) {
+            findings.add(warning("only " + MAX_BACKENDS + " of " + backends.size()
+                    + " backends were asked: 'weir health' knows of all"));
         }
         return findings;
     }
 
-    /** Of those with which {@link #answers} has found nothing wrong. In full NAT they need no route to clients. Needs CAP_NET_RAW. */
+    /** Checks the return route of the NAT-mode backends that {@link #answers} reached. Needs CAP_NET_RAW. */
     public List<Finding> routesBack(Vrrp vrrp) {
         return new RouteChecks(
                         network, vrrp, desired.settings().control().cluster().enabled())
@@ -58,12 +58,13 @@ public final class BackendChecks {
                         .toList());
     }
 
-    /** Needs CAP_NET_RAW. */
+    /** Finds backends that answer ARP for a VIP. Needs CAP_NET_RAW. */
     public List<Finding> arpForVips() {
-        return ArpChecks.examine(Backend.of(desired).stream().limit(MOST).toList(), network);
+        return ArpChecks.examine(
+                Backend.of(desired).stream().limit(MAX_BACKENDS).toList(), network);
     }
 
-    private Optional<Finding> ask(Backend backend) {
+    private Optional<Finding> test(Backend backend) {
         try (RoutingTable routes = new RoutingTable()) {
             if (backend.interfaceIn(network).isEmpty()
                     && !routes.isOwn(backend.endpoint().address().bytes())) {
@@ -71,15 +72,15 @@ public final class BackendChecks {
                         problem("there is no route to " + backend + ": correct its address, or add a route"));
             }
         }
-        // With direct return a server may listen on the VIP alone, where only the health checks reach it.
-        boolean isAsked = backend.hasTcp() && backend.proxy().directReturn().isEmpty();
-        Optional<String> refusal = isAsked ? Reachability.of(backend.endpoint()) : Optional.empty();
+        // With direct server return, a server may listen only on the VIP, which only health checks can reach.
+        boolean connects = backend.hasTcp() && backend.proxy().directReturn().isEmpty();
+        Optional<String> refusal = connects ? Reachability.of(backend.endpoint()) : Optional.empty();
         if (refusal.isPresent()) {
             return Optional.of(backend.unresolved()
                     .orElse(problem(
                             backend + " does not answer (" + refusal.get() + "): start it, or look at its firewall")));
         }
         reached.add(backend);
-        return isAsked ? Optional.of(good(backend + " answers")) : Optional.empty();
+        return connects ? Optional.of(good(backend + " answers")) : Optional.empty();
     }
 }

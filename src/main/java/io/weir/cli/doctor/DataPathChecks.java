@@ -28,10 +28,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** The pinned data path: where it is attached, to which drivers, and what it has run into. */
+/** Checks the pinned data path: its interfaces, their drivers and its drop counters. */
 public final class DataPathChecks {
 
-    /** The reasons that a change of this host can cure. */
+    /** Advice for the drop reasons that a change on this host can fix. */
     private static final Map<Reason, String> REMEDIES = Map.of(
             Reason.TABLE_FULL, "raise :max-connections",
             Reason.NO_ROOM, "raise :max-connections",
@@ -68,7 +68,7 @@ public final class DataPathChecks {
         }
     }
 
-    /** Listeners and routes without a target. Their backends may well answer, and be drained or cut off. */
+    /** Reports listeners and routes without a usable target. Their backends may be reachable but drained. */
     static List<Finding> unserved(Image image) {
         Set<Integer> served =
                 image.groups().keySet().stream().map(Image.GroupKey::group).collect(Collectors.toSet());
@@ -103,7 +103,7 @@ public final class DataPathChecks {
         for (NetworkLink link : NetworkLink.all()) {
             XdpMode mode = modes.get(link.name());
             if (mode != null) {
-                findings.add(card(
+                findings.add(nic(
                         link,
                         mode,
                         NetworkInterfaces.driver(link.name()),
@@ -116,7 +116,7 @@ public final class DataPathChecks {
         return findings;
     }
 
-    static Finding card(NetworkLink link, XdpMode mode, Optional<String> driver, boolean mergesSegments) {
+    static Finding nic(NetworkLink link, XdpMode mode, Optional<String> driver, boolean mergesSegments) {
         String card = link.name() + driver.map(name -> " (" + name + ")").orElse("");
         if (!link.isUp()) {
             return problem(
@@ -133,7 +133,7 @@ public final class DataPathChecks {
                                 : ""));
     }
 
-    /** @param flows with two entries for each connection */
+    /** @param flows the flow table, which has two entries for each connection */
     static List<Finding> counts(Table flows, Map<Reason, Long> verdicts) {
         List<Finding> findings = new ArrayList<>();
         findings.add(KernelChecks.limit(

@@ -24,35 +24,35 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Looks at everything between clients and backends on this host: the kernel, the configuration, the node and its data path,
- * addresses, backends and their way back, peers and keepalived.
+ * Checks everything between clients and backends on this host: the kernel, the configuration, the node and its data
+ * path, addresses, backends and their return routes, peers and keepalived.
  */
 public final class Doctor {
 
     private final KernelChecks kernel = new KernelChecks(Path.of("/"));
     private final Network network;
-    private final boolean seesAll;
+    private final boolean isPrivileged;
     private final List<Finding> findings = new ArrayList<>();
 
     public Doctor(Network network) {
         this(network, PermissionAdvice.mayReadMaps());
     }
 
-    /** @param seesAll whether this user may read the data path, and look at processes of others */
-    public Doctor(Network network, boolean seesAll) {
+    /** @param isPrivileged whether this user may read the data path and see other users' processes */
+    public Doctor(Network network, boolean isPrivileged) {
         this.network = network;
-        this.seesAll = seesAll;
+        this.isPrivileged = isPrivileged;
     }
 
-    /** @param load reads the configuration file, and throws what is wrong with it */
+    /** @param load reads the configuration file, and throws if it is invalid */
     public List<Finding> examine(Path file, Supplier<Configuration> load) {
         check("the kernel", kernel::features);
-        if (!seesAll) {
+        if (!isPrivileged) {
             findings.add(warning(
                     "this user may not look at the data path, routes back and processes of others, so these are left"
                             + " out: run it with sudo"));
         }
-        look(
+        attempt(
                 "the configuration",
                 () -> configuration(load)
                         .map(Configuration::desired)
@@ -60,19 +60,19 @@ public final class Doctor {
         return findings.stream().distinct().toList();
     }
 
-    /** What cannot be looked at is said, and the rest is looked at all the same. */
-    private void look(String what, Runnable part) {
+    /** Runs a check. If it throws, adds a warning, so that the remaining checks still run. */
+    private void attempt(String what, Runnable part) {
         try {
             part.run();
-        } catch (RuntimeException unseen) {
+        } catch (RuntimeException failed) {
             findings.add(warning("cannot look at " + what + ": "
-                    + Optional.ofNullable(unseen.getMessage()).orElse(unseen.toString())
-                    + (seesAll ? "" : "; run it with sudo")));
+                    + Optional.ofNullable(failed.getMessage()).orElse(failed.toString())
+                    + (isPrivileged ? "" : "; run it with sudo")));
         }
     }
 
     private void check(String what, Supplier<List<Finding>> part) {
-        look(what, () -> findings.addAll(part.get()));
+        attempt(what, () -> findings.addAll(part.get()));
     }
 
     private Optional<Configuration> configuration(Supplier<Configuration> load) {
@@ -93,11 +93,11 @@ public final class Doctor {
             findings.add(problem("nothing is served: the configuration has no proxy; 'weir setup' writes one"));
             return;
         }
-        look("what the host lacks", () -> host(desired));
+        attempt("what the host lacks", () -> host(desired));
         BackendChecks backends = new BackendChecks(desired, network);
         VipChecks vips = new VipChecks(desired, network.addresses());
-        if (seesAll) {
-            look("the programs", () -> programs(HostRequirements.programs(desired)));
+        if (isPrivileged) {
+            attempt("the programs", () -> programs(HostRequirements.programs(desired)));
             check("the data path", () -> DataPathChecks.examine(desired));
             check("the service", () -> new ServiceChecks().examine(file, desired.settings()));
             check("keepalived", () -> vips.keepalived(Vrrp.of(desired)));
@@ -105,7 +105,7 @@ public final class Doctor {
         if (desired.settings().bgp().enabled()) {
             check("BIRD", vips::announcements);
         } else {
-            check("addresses", () -> vips.addresses(seesAll));
+            check("addresses", () -> vips.addresses(isPrivileged));
         }
         if (StandbyFile.of(desired.settings().pinPath()).exists()) {
             findings.add(warning(StandbyFile.REASON));
@@ -115,13 +115,13 @@ public final class Doctor {
                     RuntimeFile.CONFIG_PROBLEMS.of(desired.settings().pinPath()).lines()));
         }
         check("backends", backends::answers);
-        if (seesAll) {
+        if (isPrivileged) {
             check("routes back", () -> backends.routesBack(Vrrp.of(desired)));
             check("ARP for the VIPs", backends::arpForVips);
         }
         check("limits", () -> kernel.limits(node(desired)));
         if (desired.settings().control().cluster().enabled()) {
-            look("peers", () -> peers(desired));
+            attempt("peers", () -> peers(desired));
             check("the clock", () -> List.of(KernelChecks.clock(Libc.isClockSynchronised())));
         }
     }
@@ -132,20 +132,20 @@ public final class Doctor {
     }
 
     private void host(Desired desired) {
-        // It is correct that only the service's user may read the key files.
-        boolean hidesKeys = !seesAll
+        // Key files that only the service's user can read are not a problem.
+        boolean hidesKeys = !isPrivileged
                 && ServiceChecks.keyFiles(desired.settings().control())
                         .anyMatch(file -> !Files.isReadable(file) && !Files.notExists(file));
         List<Finding> found = HostRequirements.examine(desired, !hidesKeys);
         findings.addAll(found);
-        if (seesAll && found.stream().noneMatch(finding -> finding.level() == Finding.Level.PROBLEM)) {
+        if (isPrivileged && found.stream().noneMatch(finding -> finding.level() == Finding.Level.PROBLEM)) {
             findings.add(good("interfaces and key files are there, and the firewall lets the services work"));
         }
     }
 
-    /** The process that runs with this configuration's pins. */
+    /** The id of the process that uses this configuration's pin path. */
     private Optional<Long> node(Desired desired) {
-        return seesAll ? PinLock.holder(desired.settings().pinPath()) : Optional.empty();
+        return isPrivileged ? PinLock.holder(desired.settings().pinPath()) : Optional.empty();
     }
 
     private void peers(Desired desired) {

@@ -37,7 +37,9 @@ public final class HostRequirements {
 
     private HostRequirements() {}
 
-    /** What is missing on this host, or cannot be read by this user, one line each. */
+    /**
+     * Returns one line for each requirement that this host does not meet, and for each file that this user cannot read.
+     */
     public static List<String> missing(Desired desired) {
         return examine(desired, true).stream().map(Finding::text).toList();
     }
@@ -52,7 +54,7 @@ public final class HostRequirements {
                 .filter(name -> NetworkInterfaces.index(name).isEmpty())
                 .map(name -> "there is no interface " + name)
                 .forEach(missing::add);
-        missing.addAll(places(settings));
+        missing.addAll(unusableLocations(settings));
         missing.addAll(replaceable(settings));
         List<Finding> findings = new ArrayList<>(Finding.problems(missing));
         findings.addAll(HostObstacles.beforeStart(desired));
@@ -62,9 +64,9 @@ public final class HostRequirements {
         return findings;
     }
 
-    /** What stops a start on this host, whoever runs it and in whichever directory. */
+    /** Returns the problems that prevent a start on this host, for any user and in any working directory. */
     public static List<String> stoppers(Desired desired) {
-        List<String> stoppers = new ArrayList<>(places(desired.settings()));
+        List<String> stoppers = new ArrayList<>(unusableLocations(desired.settings()));
         List<String> listening = desired.proxies().stream()
                 .flatMap(proxy -> proxy.listen().interfaces().stream())
                 .distinct()
@@ -79,7 +81,7 @@ public final class HostRequirements {
         return stoppers;
     }
 
-    /** What the kernel says to the programs. Takes a second or two. */
+    /** Tests whether the kernel accepts the BPF programs. Takes a second or two. */
     public static TrialLoad programs(Desired desired) {
         try {
             return TrialLoad.of(HostListeners.resolved(desired), ObjectFiles.shipped());
@@ -89,8 +91,8 @@ public final class HostRequirements {
         }
     }
 
-    /** Why there is no place for the pins or for a socket. */
-    private static List<String> places(Settings settings) {
+    /** Checks that the pin path is in a BPF file system, and that this host has the bind addresses. */
+    private static List<String> unusableLocations(Settings settings) {
         List<String> missing = new ArrayList<>();
         if (!Pins.wouldLieInBpfFileSystem(settings.pinPath())) {
             missing.add("the pin path " + settings.pinPath() + " does not lie in a BPF file system, which 'mount -t bpf"
@@ -133,7 +135,7 @@ public final class HostRequirements {
         return found;
     }
 
-    /** The files that can be read and hold what cannot work, by the path of the setting that names them. */
+    /** Finds key and certificate files that are readable but invalid. Returns the error by the path of the setting. */
     public static Map<String, String> unusableFiles(Desired desired) {
         AdminApi admin = desired.settings().control().adminApi();
         Cluster cluster = desired.settings().control().cluster();

@@ -14,14 +14,14 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The kernel's features, its limits and its clock. */
+/** Checks the kernel's features, resource limits and clock. */
 public final class KernelChecks {
 
     private static final int WARNING_PERCENT = 90;
 
     private final Path root;
 
-    /** @param root the directory with proc and sys */
+    /** @param root the directory that contains proc and sys */
     public KernelChecks(Path root) {
         this.root = root;
     }
@@ -43,7 +43,7 @@ public final class KernelChecks {
                 .orElse(good("kernel " + version + " with BPF, its JIT and BTF")));
     }
 
-    /** Nodes do not compare their clocks, but people compare their logs. */
+    /** An unsynchronized clock is only a warning: nodes do not depend on it, but operators compare their logs. */
     public static Finding clock(boolean isSynchronised) {
         return isSynchronised
                 ? good("the clock is synchronised")
@@ -51,7 +51,7 @@ public final class KernelChecks {
                         "the clock is not synchronised, so the times in the nodes' logs may differ; traffic does not depend on it: timedatectl set-ntp true");
     }
 
-    /** @param node the process that runs, if one does */
+    /** @param node the process id of the running node, if any */
     public List<Finding> limits(Optional<Long> node) {
         return Stream.of(
                         neighbours("ipv4", "arp_cache"),
@@ -103,7 +103,7 @@ public final class KernelChecks {
                                 "raise LimitNOFILE with 'systemctl edit weir'")));
     }
 
-    /** Empty where the kernel, or this network namespace, has no such file. */
+    /** Empty if the file does not exist on this kernel or in this network namespace. */
     private Optional<Long> number(String file, String pattern, int radix) {
         return Pattern.compile(pattern)
                 .matcher(content(file))

@@ -18,18 +18,18 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Whether systemd-networkd would remove a VIP. When it starts again, as after its upgrade or {@code netplan apply}, it
- * takes all addresses off its interfaces that its own files do not name (systemd.network(5), KeepConfiguration=).
+ * Checks whether systemd-networkd would remove a VIP. When it restarts, as after an upgrade or {@code netplan apply},
+ * it removes all addresses that its own files do not list (systemd.network(5), KeepConfiguration=).
  *
- * @param root of the file system
- * @param indices of interfaces, by name
+ * @param root the root of the file system
+ * @param indices looks up an interface's index by name
  */
 record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
 
-    /** A drop-in replaces those of the same name in the directories before. */
+    /** In order of precedence: a drop-in replaces one with the same name in an earlier directory. */
     private static final List<String> DIRECTORIES = List.of("usr/lib", "usr/local/lib", "run", "etc");
 
-    /** @param moves whether keepalived adds the address, so that no file of networkd may name it */
+    /** @param moves whether keepalived adds the address, in which case networkd's files must not list it */
     Optional<Finding> of(IpAddress address, String interfaceName, boolean moves) {
         return networkFile(interfaceName)
                 .filter(file -> !keeps(settings(file), address))
@@ -51,7 +51,7 @@ record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
                 .findFirst();
     }
 
-    /** The file, and its drop-ins in the order in which they count. */
+    /** The text of the file followed by its drop-ins, in the order in which they apply. */
     private String settings(Path file) {
         Map<Path, Path> dropIns = new TreeMap<>();
         for (String directory : DIRECTORIES) {

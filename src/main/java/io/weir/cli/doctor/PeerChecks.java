@@ -20,7 +20,7 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Whether the nodes of a cluster reach each other and have the same keys. */
+/** Checks that the nodes of a cluster reach each other and have the same keys. */
 public final class PeerChecks {
 
     private final Cluster cluster;
@@ -65,7 +65,7 @@ public final class PeerChecks {
         };
     }
 
-    /** Peers are asked with the keys of the file. The node that runs here may still have others. */
+    /** Checks that the local node uses the keys that are now in the keyring file. It may have loaded older ones. */
     public List<Finding> ownNode() {
         IpAddress bind = cluster.bindAddress();
         String loopback = bind.family() == Family.V4 ? "127.0.0.1" : "::1";
@@ -82,7 +82,7 @@ public final class PeerChecks {
         };
     }
 
-    /** A call from here does not show whether those of peers get in. */
+    /** Checks that the firewall accepts connections from peers, which an outgoing connection cannot show. */
     public List<Finding> firewall(Network network) {
         Obstacles obstacles = Obstacles.ofThisHost();
         return cluster.seeds().stream()

@@ -41,7 +41,7 @@ public final class PinnedStatus {
 
     private PinnedStatus() {}
 
-    /** @param pinPath of the data path */
+    /** @param elsewhere present if the data path is attached in another network namespace */
     public static StatusView of(Path pinPath, Image image, Counters counters, Optional<String> elsewhere) {
         List<InterfaceView> interfaces = new TreeMap<>(image.hooks())
                 .entrySet().stream()
@@ -65,7 +65,7 @@ public final class PinnedStatus {
                 elsewhere.isPresent() ? List.of() : obstacles(pinPath, image));
     }
 
-    /** Known as long as there is the configuration that the node has read. A node that stops removes it. */
+    /** Needs the node's recorded configuration, which the node removes when it stops. */
     private static List<String> obstacles(Path pinPath, Image image) {
         if (!Files.isReadable(ReloadRecord.configuration(ReloadRecord.of(pinPath)))) {
             return List.of();
@@ -92,7 +92,7 @@ public final class PinnedStatus {
                 .toList();
     }
 
-    /** The addresses of listeners that read hellos, by the number of their proxy. */
+    /** The addresses of the SNI listeners, by proxy number. */
     private static Map<Integer, List<String>> sniListeners(Image image, boolean isHere) {
         Map<Integer, List<String>> addresses = new TreeMap<>();
         ranges(image.services()).forEach((key, ports) -> {
@@ -130,7 +130,7 @@ public final class PinnedStatus {
         return views.stream().filter(view -> view.connections() > 0).toList();
     }
 
-    /** The ports of each listener, by its first key: a range has several keys. */
+    /** Joins the keys of each listener into port ranges, by the first key of each range. */
     private static Map<ServiceKey, PortRange> ranges(Map<ServiceKey, Service> services) {
         Map<ServiceKey, PortRange> ranges = new HashMap<>();
         Map<List<Object>, ServiceKey> last = new HashMap<>();

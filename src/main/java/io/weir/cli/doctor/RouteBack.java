@@ -14,8 +14,9 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Finds out where backends send their answers to clients. A connection cannot tell: another router brings answers for this host's
- * addresses here all the same. So SYNs are sent in the name of clients, and the interfaces are watched for the answers.
+ * Finds out where backends send their replies to clients. A normal connection cannot show that, because any router
+ * delivers replies for this host's own addresses. So this class sends SYNs with clients' source addresses, and captures
+ * the replies on all interfaces.
  */
 final class RouteBack {
 
@@ -25,8 +26,8 @@ final class RouteBack {
     private RouteBack() {}
 
     /**
-     * @param probes with the interface that leads to each one's backend, where its answer is expected
-     * @return the interfaces by which the answer to each arrived; probes without an answer are absent
+     * @param probes each probe with the interface that leads to its backend, where the reply is expected
+     * @return the interfaces on which each probe's reply arrived; probes without a reply are absent
      */
     static Map<SynProbe, Set<String>> arrivals(Map<SynProbe, String> probes) {
         Map<SynProbe, Set<String>> arrivals = new HashMap<>();
@@ -37,7 +38,7 @@ final class RouteBack {
             if (awaited.isEmpty()) {
                 continue;
             }
-            // One tap for all: each one is shown every packet of a busy host.
+            // Use one tap for all probes, because each tap has to filter every packet of a busy host.
             try (PacketTap tap = new PacketTap(SynProbe.acknowledgementOffset(family), sequence + 1)) {
                 for (int round = 0; round < ROUNDS; round++) {
                     Map<SynProbe, String> sent = Map.copyOf(awaited);

@@ -19,15 +19,17 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Whether backends answer clients through this host. */
+/** Checks that backends send their replies to clients through this host. */
 final class RouteChecks {
 
-    /** Stand for clients behind routers. No host of the Internet has them (RFC 5737, RFC 3849). */
+    /**
+     * Source addresses that represent clients behind routers. They are reserved for documentation (RFC 5737, RFC 3849).
+     */
     private static final List<IpAddress> DISTANT = Stream.of("203.0.113.119", "198.51.100.119", "2001:db8:ffff:119::1")
             .map(IpAddress::parse)
             .toList();
 
-    /** Above the ports that Linux gives to connections by itself. */
+    /** The first port above Linux's ephemeral range. */
     private static final int FIRST_PORT = 61_000;
 
     private final Network network;
@@ -37,8 +39,8 @@ final class RouteChecks {
 
     /**
      * @param by the interface that leads to the backend
-     * @param direct from this host's address there, to see whether the backend answers probes at all
-     * @param clients from the network of the listener's interface and from beyond, as far as the host has these
+     * @param direct a probe from this host's address on that interface, to see whether the backend replies at all
+     * @param clients probes from the listener's network and from a distant one, if this host has such networks
      */
     private record Trial(Backend backend, String by, Optional<SynProbe> direct, List<SynProbe> clients) {}
 
@@ -49,7 +51,7 @@ final class RouteChecks {
         this.hasPeers = hasPeers;
     }
 
-    /** Nothing is said of backends on this host. */
+    /** Skips backends on this host. */
     List<Finding> examine(List<Backend> backends) {
         List<Trial> trials = backends.stream()
                 .flatMap(backend -> backend.interfaceIn(network).map(by -> trial(backend, by)).stream())
@@ -58,7 +60,7 @@ final class RouteChecks {
         trials.forEach(trial -> Stream.concat(trial.direct().stream(), trial.clients().stream())
                 .forEach(probe -> probes.put(probe, trial.by())));
         Map<SynProbe, Set<String>> arrivals = RouteBack.arrivals(probes);
-        return trials.stream().map(trial -> judge(trial, arrivals)).toList();
+        return trials.stream().map(trial -> evaluate(trial, arrivals)).toList();
     }
 
     private Trial trial(Backend backend, String by) {
@@ -91,13 +93,13 @@ final class RouteChecks {
                 .findFirst();
     }
 
-    private Finding judge(Trial trial, Map<SynProbe, Set<String>> arrivals) {
+    private Finding evaluate(Trial trial, Map<SynProbe, Set<String>> arrivals) {
         Backend backend = trial.backend();
-        List<IpAddress> astray = trial.clients().stream()
+        List<IpAddress> misrouted = trial.clients().stream()
                 .filter(probe -> !comesBack(trial, arrivals.getOrDefault(probe, Set.of())))
                 .map(SynProbe::client)
                 .toList();
-        boolean someComeBack = astray.size() < trial.clients().size();
+        boolean someComeBack = misrouted.size() < trial.clients().size();
         if (!someComeBack
                 && !backend.hasTcp()
                 && trial.direct().filter(arrivals::containsKey).isEmpty()) {
@@ -113,23 +115,23 @@ final class RouteChecks {
         if (trial.clients().isEmpty()) {
             return unknown(backend, "this host has neither a default route nor another network for clients");
         }
-        return astray.isEmpty()
+        return misrouted.isEmpty()
                 ? good(backend + " answers clients through this host")
-                : astray(backend, astray, someComeBack);
+                : misrouted(backend, misrouted, someComeBack);
     }
 
-    private Finding astray(Backend backend, List<IpAddress> clients, boolean othersComeBack) {
+    private Finding misrouted(Backend backend, List<IpAddress> clients, boolean othersComeBack) {
         String text = backend + " answers clients such as " + clients.getFirst()
                 + " through another router, or not at all: make "
                 + (vrrp.isUsed() ? "the address that moves with the VIP" : "this host")
                 + " its default gateway; 'ip route get " + clients.getFirst() + "' there shows the way";
-        // A service may have no distant clients, and where routers spread traffic over a cluster, the other router may
-        // be a peer.
-        boolean mayBeMeant = othersComeBack || DISTANT.containsAll(clients) || (hasPeers && !vrrp.isUsed());
-        return mayBeMeant ? warning(text) : problem(text);
+        // Only a warning if it may be intended: a service may have no distant clients, and with ECMP the other router
+        // may be a peer.
+        boolean mayBeIntended = othersComeBack || DISTANT.containsAll(clients) || (hasPeers && !vrrp.isUsed());
+        return mayBeIntended ? warning(text) : problem(text);
     }
 
-    /** An answer that arrives from the clients' side has gone round this host. */
+    /** A reply that arrives on a client-side interface has bypassed this host's NAT. */
     private static boolean comesBack(Trial trial, Set<String> arrivedBy) {
         return arrivedBy.contains(trial.by())
                 || (!arrivedBy.isEmpty()

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/** What systemd lets the service read, write and listen on (systemd.exec(5)). Says only what is certain. */
+/** Checks what systemd lets the service read, write and listen on (systemd.exec(5)). Reports only certain failures. */
 final class Sandbox {
 
     private static final Path CREDENTIALS = Path.of("/run/credentials");
@@ -22,15 +22,15 @@ final class Sandbox {
     private final ServiceChecks.Commands commands;
     private final String user;
 
-    /** Whether the kernel can be asked as the service's user, which takes root. */
-    private final boolean mayAsk;
+    /** Whether access can be tested as the service's user, which requires root. */
+    private final boolean canSwitchUser;
 
-    /** @param properties those of the unit, operator's drop-ins included */
+    /** @param properties looks up a property of the unit, including the operator's drop-ins */
     Sandbox(UnaryOperator<String> properties, ServiceChecks.Commands commands) {
         this.properties = properties;
         this.commands = commands;
         this.user = properties.apply("User");
-        this.mayAsk = !user.isEmpty() && test(user, "-r", Path.of("/"));
+        this.canSwitchUser = !user.isEmpty() && test(user, "-r", Path.of("/"));
     }
 
     /** Why the service cannot read a file. */
@@ -50,11 +50,11 @@ final class Sandbox {
                         .filter(_ -> isDenied("-r", file)));
     }
 
-    /** Why the service cannot make or write a file. */
+    /** Why the service cannot create or write a file. */
     Optional<String> unwritable(Path named) {
         Path file = resolve(named);
         if (isProvided(file) || ownDirectories().anyMatch(real(file)::startsWith)) {
-            return Optional.empty(); // systemd makes these, and gives them to the user
+            return Optional.empty(); // systemd creates these and assigns them to the user
         }
         return hiddenBy(file)
                 .or(() -> Optional.of("ProtectSystem").filter(_ -> isReadOnly(real(file))))
@@ -63,7 +63,7 @@ final class Sandbox {
                 .or(() -> denied(OwnFiles.nearestExisting(file)));
     }
 
-    /** Why the service's user may not write to a file or directory that is there. */
+    /** Why the service's user may not write to an existing file or directory. */
     Optional<String> denied(Path path) {
         return Optional.of("the service's user " + user + " may not write to " + path
                         + ": give it to that user, or choose another place")
@@ -91,7 +91,7 @@ final class Sandbox {
                 .filter(_ -> !listeners.isEmpty() && !listeners.contains(properties.apply("UID")) && !address.isFree());
     }
 
-    /** The ids of the users who listen on a TCP port (proc_net(5)). */
+    /** The ids of the users that listen on a TCP port (proc_net(5)). */
     private static List<String> listeners(int port) {
         String suffix = String.format(Locale.ROOT, ":%04X", port);
         return Stream.of("/proc/net/tcp", "/proc/net/tcp6")
@@ -112,7 +112,7 @@ final class Sandbox {
                         .normalize();
     }
 
-    /** Whether the unit itself puts something there, which cannot be seen from outside. */
+    /** Whether the path is a credential or a bind mount, which is visible only inside the service. */
     private boolean isProvided(Path file) {
         return file.startsWith(CREDENTIALS)
                 || Stream.concat(paths("BindPaths"), paths("BindReadOnlyPaths")).anyMatch(file::startsWith);
@@ -163,7 +163,7 @@ final class Sandbox {
                 .anyMatch(directory -> file.startsWith(directory) || real(file).startsWith(directory));
     }
 
-    /** Without links, as far as it exists. */
+    /** Resolves symlinks in the part of the path that exists. */
     private static Path real(Path file) {
         Path existing = OwnFiles.nearestExisting(file);
         try {
@@ -173,9 +173,9 @@ final class Sandbox {
         }
     }
 
-    /** The kernel is asked as that user, since directories, groups and access lists all have a say. */
+    /** Tests access as the service's user, because parent directories, groups and ACLs all affect it. */
     private boolean isDenied(String access, Path file) {
-        return mayAsk
+        return canSwitchUser
                 && Stream.of(Stream.of(user), words("Group"), words("SupplementaryGroups"))
                         .flatMap(groups -> groups)
                         .noneMatch(group -> test(group, access, file));

@@ -21,7 +21,10 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Whether systemd's service can start with a configuration, now and at the next boot. It takes root to find out what its user may read. */
+/**
+ * Checks that the systemd service can start with a configuration, now and at the next boot. Testing what the service's
+ * user may read requires root.
+ */
 public final class ServiceChecks {
 
     private final Commands commands;
@@ -29,7 +32,7 @@ public final class ServiceChecks {
 
     interface Commands {
 
-        /** What a command prints; empty if it fails, or is not there. */
+        /** Returns a command's output; empty if it fails or is not installed. */
         Optional<String> run(String... words);
     }
 
@@ -47,7 +50,7 @@ public final class ServiceChecks {
                 .contains(file.toAbsolutePath().normalize().toString());
     }
 
-    /** What the service's user and sandbox do not allow, so that a start with this file fails. One line each. */
+    /** Returns one line for each restriction of the service's user or sandbox that prevents a start with this file. */
     public List<String> stoppers(Path file, Settings settings) {
         Sandbox sandbox = sandbox();
         return Stream.concat(
@@ -56,7 +59,7 @@ public final class ServiceChecks {
     }
 
     private static Stream<String> stoppers(Sandbox sandbox, Settings settings) {
-        // Before each start, the package makes the pin path, and gives the default one to the service.
+        // Before each start, the package creates the pin path, and assigns the default one to the service's user.
         Stream<Path> pins = Stream.of(settings.pinPath()).filter(path -> !path.equals(Settings.DEFAULT.pinPath()));
         return Stream.of(
                         keyFiles(settings.control()).map(sandbox::unreadable),
@@ -66,7 +69,10 @@ public final class ServiceChecks {
                 .distinct();
     }
 
-    /** All that the service could not do with these settings, also what it would start without. Nothing if there is no service. */
+    /**
+     * Returns everything that the service could not do with these settings, even if it would still start. Empty if the
+     * service is not installed.
+     */
     public List<String> obstacles(Settings settings) {
         if (property("weir", "ExecStart").isEmpty()) {
             return List.of();
@@ -153,8 +159,8 @@ public final class ServiceChecks {
             Process process = new ProcessBuilder(words)
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start();
-            String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            return process.onExit().join().exitValue() == 0 ? Optional.of(said) : Optional.empty();
+            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            return process.onExit().join().exitValue() == 0 ? Optional.of(output) : Optional.empty();
         } catch (IOException absent) {
             return Optional.empty();
         }

@@ -7,14 +7,14 @@ import io.weir.node.host.TcpSegment;
 import java.nio.ByteBuffer;
 
 /**
- * The first packet of a client's TCP connection, as a backend gets it from the data path. An open port answers it and so does a closed
- * one, so it also serves for backends of UDP.
+ * A client's SYN, as a backend would receive it from the data path. Open and closed ports both reply, so it also works
+ * for UDP backends.
  *
- * @param port the client's, by which the answer is recognised
+ * @param port the client's port, which identifies the reply
  */
 record SynProbe(IpAddress client, int port, Endpoint backend) {
 
-    /** Where the acknowledged number stands, from the start of the IP header. */
+    /** The offset of the acknowledgement number from the start of the IP header. */
     static int acknowledgementOffset(Family family) {
         return TcpSegment.ipHeaderBytes(family) + 8;
     }
@@ -23,12 +23,12 @@ record SynProbe(IpAddress client, int port, Endpoint backend) {
         return packet(TcpSegment.SYN, sequence);
     }
 
-    /** Ends what the SYN with this number began, so that the backend does not repeat its answer. */
+    /** An RST for the SYN with this sequence number, so that the backend does not retransmit its SYN-ACK. */
     byte[] reset(int sequence) {
         return packet(TcpSegment.RST, sequence + 1);
     }
 
-    /** Not if this host's NAT has put another address in the client's place: such an answer tells nothing. */
+    /** Matches addresses and ports. A reply to an address that this host's NAT substituted proves nothing. */
     boolean isAnsweredBy(ByteBuffer packet) {
         ByteBuffer expected = ByteBuffer.allocate(2 * client.bytes().length + 4)
                 .put(backend.address().bytes())

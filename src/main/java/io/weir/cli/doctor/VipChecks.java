@@ -35,12 +35,12 @@ import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
-/** Whether the VIPs are where they belong: on this host alone, or where keepalived puts them. */
+/** Checks that the VIPs are assigned correctly, either statically to this host or by keepalived. */
 public final class VipChecks {
 
     private static final Duration POLL = Duration.ofMillis(100);
 
-    /** Long enough for the kernel's second request. */
+    /** Long enough for the kernel to repeat its ARP request. */
     private static final int ANSWER_POLLS = 12;
 
     private final NetworkdChecks networkd = new NetworkdChecks(Path.of("/"), NetworkInterfaces::index);
@@ -52,7 +52,7 @@ public final class VipChecks {
         this.addresses = addresses;
     }
 
-    /** @param seesProcesses whether this user would see a keepalived */
+    /** @param seesProcesses whether this user can see keepalived's process */
     public List<Finding> addresses(boolean seesProcesses) {
         boolean mayBeGiven = fifo().isPresent() || !seesProcesses || HeldVips.keepalivedRuns();
         List<Finding> findings = new ArrayList<>();
@@ -62,7 +62,7 @@ public final class VipChecks {
             if (held.isPresent()) {
                 findings.add(good("this host has " + vip + " of " + proxy.name() + " on "
                         + held.get().interfaceName()));
-                if (fifo().isEmpty()) { // else keepalived's file tells, also on the backup
+                if (fifo().isEmpty()) { // otherwise keepalived's file is checked, which also works on the backup
                     networkd.of(vip, held.get().interfaceName(), HeldVips.speaksVrrp())
                             .ifPresent(findings::add);
                 }
@@ -78,7 +78,7 @@ public final class VipChecks {
         return findings;
     }
 
-    /** Whether routers are told of the VIPs. */
+    /** Checks that the VIPs are announced to routers by BGP. */
     public List<Finding> announcements() {
         List<IpAddress> announced = new Announcements(desired.settings().pinPath()).vips();
         BgpStatus status = Bird.status(
@@ -131,7 +131,7 @@ public final class VipChecks {
                                 : "enable BFD on the router, and allow UDP port 3784"));
     }
 
-    /** The VIPs of a running node that no host has. Before its start, that is as it should be. */
+    /** The VIPs that no host answers for. Empty if no node runs, because that is normal before its start. */
     private Set<IpAddress> unanswered() {
         if (PinLock.holder(desired.settings().pinPath()).isEmpty()) {
             return Set.of();
@@ -172,7 +172,7 @@ public final class VipChecks {
         return findings;
     }
 
-    /** For a keepalived that moves addresses of the listeners but does not report to Weir, as after a migration by hand. */
+    /** Checks a keepalived that moves listener addresses but does not report to Weir, as after a manual migration. */
     List<Finding> compareWithoutFifo(KeepalivedFile file) {
         boolean hasWildcardListener = desired.proxies().stream()
                 .anyMatch(proxy -> proxy.listen().address().isEmpty());
@@ -207,7 +207,7 @@ public final class VipChecks {
                 .anyMatch(held -> held.hasNeighbours() && held.network().contains(vip));
     }
 
-    /** What does not agree between the configuration, keepalived's file, its roles and the host's addresses. */
+    /** Finds inconsistencies between the configuration, keepalived's file, the VRRP roles and the host's addresses. */
     List<Finding> compare(KeepalivedFile file, Map<String, VipRole> roles) {
         List<Finding> findings = new ArrayList<>();
         vips().forEach((vip, proxy) -> {
@@ -274,7 +274,7 @@ public final class VipChecks {
                                 + ", and take it out of the network configuration"));
     }
 
-    /** An instance speaks the family of its first address. */
+    /** Checks that the firewall accepts VRRP adverts. An instance uses the family of its first address. */
     private static Stream<Finding> adverts(KeepalivedFile file) {
         Obstacles obstacles = Obstacles.ofThisHost();
         return file.interfaces().entrySet().stream()
@@ -287,7 +287,7 @@ public final class VipChecks {
                 .map(Finding::problem);
     }
 
-    /** Each with the first proxy that uses it. */
+    /** Each VIP with the first proxy that uses it. */
     private Map<IpAddress, Proxy> vips() {
         Map<IpAddress, Proxy> vips = new LinkedHashMap<>();
         desired.proxies().forEach(proxy -> proxy.listen().address().ifPresent(vip -> vips.putIfAbsent(vip, proxy)));

@@ -12,10 +12,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What keepalived has told the node.
+ * The VRRP roles that keepalived has reported to the node.
  *
  * @param isUsed whether the configuration expects keepalived
- * @param roles by VRRP instance; empty while no node runs, as they may have changed since
+ * @param roles the roles by VRRP instance; empty while no node runs, because they may be stale
  */
 public record Vrrp(boolean isUsed, Map<String, VipRole> roles) {
 
@@ -31,7 +31,7 @@ public record Vrrp(boolean isUsed, Map<String, VipRole> roles) {
         return !roles.isEmpty() && roles.values().stream().allMatch(VipRole.Backup.class::isInstance);
     }
 
-    /** Whether the clients of a proxy are another node's at present. */
+    /** Whether another node currently serves the proxy's clients. */
     boolean standsBy(Proxy proxy, List<Held> addresses) {
         boolean lacksVip = proxy.listen()
                 .address()

@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The files of a setup: how they differ from those that are there, and their way to the disk. */
+/** The files that a setup creates. Compares them with the existing files, and writes them. */
 public final class SetupFiles {
 
     private static final int KEY_BYTES = 32;
@@ -33,14 +33,14 @@ public final class SetupFiles {
     private final Path keyring;
     private final Optional<String> keys;
     private final boolean needsKey;
-    private final boolean isWithheld;
+    private final boolean isKeyringDenied;
     private final List<String> warnings = new ArrayList<>();
     private List<IpAddress> fixedAddresses = List.of();
     private Optional<String> replacedProgram = Optional.empty();
 
     private record Draft(Path path, String text) {
 
-        /** Where the present file will be kept; empty if there is none. */
+        /** The path for the backup of the existing file; empty if there is no such file. */
         Optional<Path> futureCopy() {
             return Optional.of(path).filter(Files::exists).map(SetupHost::placeOfCopy);
         }
@@ -63,18 +63,18 @@ public final class SetupFiles {
     }
 
     /**
-     * Of a node that joins.
+     * Creates the files of a node that joins a cluster.
      *
-     * @param setup empty if only Weir's own files can be written
+     * @param setup the cluster's setup options; empty if only Weir's own files can be written
      */
     public SetupFiles(Path etc, String configuration, Optional<Setup> setup, String keys) {
         this(etc, configuration, setup, Optional.of(keys), SetupHost.SERVICE_GROUP);
     }
 
     /**
-     * Of a host on which Weir takes the place of another balancer.
+     * Creates the files of a host on which Weir replaces another load balancer.
      *
-     * @param fixedAddresses addresses of this host that the master would add too, if a proxy named them
+     * @param fixedAddresses this host's static addresses, which the master would also add if a proxy used them
      */
     SetupFiles(
             Path etc,
@@ -122,11 +122,11 @@ public final class SetupFiles {
         this.keys = keys;
         boolean isKeptOrMade = keys.isEmpty() && hasPeer;
         this.needsKey = keys.isPresent() || (isKeptOrMade && !Files.exists(keyring));
-        this.isWithheld = isKeptOrMade && isWithheld(keyring, serviceGroup);
+        this.isKeyringDenied = isKeptOrMade && isKeyringDenied(keyring, serviceGroup);
     }
 
-    /** Whether the service may not read a file, as one that root has copied from another host. */
-    private static boolean isWithheld(Path file, String serviceGroup) {
+    /** Whether the service may not read a file, such as one that root copied from another host. */
+    private static boolean isKeyringDenied(Path file, String serviceGroup) {
         try {
             GroupPrincipal group =
                     file.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByGroupName(serviceGroup);
@@ -134,14 +134,14 @@ public final class SetupFiles {
             return !attributes.group().equals(group)
                     || !attributes.permissions().contains(PosixFilePermission.GROUP_READ);
         } catch (IOException absent) {
-            return false; // the file, or the package with its group
+            return false; // the file or the package's group does not exist
         }
     }
 
     /**
-     * Reads the new configuration as {@code weir check} does.
+     * Validates the new configuration as {@code weir check} does.
      *
-     * @throws CommandFailure with what is wrong with it
+     * @throws CommandFailure with its errors
      */
     public void requireValid(CommandServices services) {
         Draft configuration = drafts.getFirst();
@@ -211,10 +211,10 @@ public final class SetupFiles {
     }
 
     public boolean isChanged() {
-        return needsKey || isWithheld || drafts.stream().anyMatch(Draft::isChanged);
+        return needsKey || isKeyringDenied || drafts.stream().anyMatch(Draft::isChanged);
     }
 
-    /** A line for each file that changes. */
+    /** Returns one line for each file that changes. */
     public List<String> summary() {
         List<String> lines = new ArrayList<>();
         drafts.stream()
@@ -238,7 +238,7 @@ public final class SetupFiles {
                     + keyring
                     + (keys.isPresent() ? ": the keys of the cluster" : ": a new key, which all load balancers need"));
         }
-        if (isWithheld) {
+        if (isKeyringDenied) {
             lines.add("    " + keyring + ": stays as it is, and the service may read it");
         }
         return lines;
@@ -275,7 +275,7 @@ public final class SetupFiles {
         }
     }
 
-    /** Writes them, and returns what was written, a line each. */
+    /** Writes the files, and returns one line for each. */
     public List<String> write(CommandServices services) {
         List<String> written = new ArrayList<>();
         SetupRecord record = SetupRecord.read(etc);
@@ -297,7 +297,7 @@ public final class SetupFiles {
             }
             written.add("wrote " + keyring);
         }
-        if (isWithheld) {
+        if (isKeyringDenied) {
             services.writeSecret(keyring, key());
             written.add("let the service read " + keyring);
         }

@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/** This host, for {@code weir setup}: its network as the kernel knows it, and its files. */
+/** This host's network and files, for {@code weir setup}. */
 public final class SetupHost implements Network {
 
     static final String SERVICE_GROUP = "weir";
@@ -50,7 +50,7 @@ public final class SetupHost implements Network {
         }
     }
 
-    /** Writes a configuration file. What was there is kept beside it. */
+    /** Writes a configuration file, and keeps a backup of the previous one beside it. */
     public static void writeShared(Path file, String text) {
         written(file, () -> {
             Path directory = file.toAbsolutePath().resolveSibling(".").normalize();
@@ -65,7 +65,7 @@ public final class SetupHost implements Network {
         });
     }
 
-    /** Debian gives /etc/bird to BIRD's user. Weir writes into no other directory of a stranger. */
+    /** On Debian, BIRD's user owns /etc/bird. This is the only directory of another user that Weir writes to. */
     private static boolean isBirds(Path directory) throws IOException {
         return directory.endsWith("bird")
                 && Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)
@@ -77,7 +77,7 @@ public final class SetupHost implements Network {
         written(file, () -> OwnFiles.replace(file, text, OwnFiles.FOR_ALL));
     }
 
-    /** Runs a command to its end. Returns the command and its output if it has failed. */
+    /** Runs a command and waits for it. Returns the command and its output if it fails. */
     public static Optional<String> run(List<String> command) {
         String name = String.join(" ", command);
         try {
@@ -109,7 +109,9 @@ public final class SetupHost implements Network {
         return String.valueOf(file.getFileName());
     }
 
-    /** Copies a file as it is, with its owner and permissions: it may hold a password. No earlier copy is lost. */
+    /**
+     * Backs up a file with its owner and permissions, because it may contain a password. Overwrites no earlier backup.
+     */
     private static void keep(Path file) throws IOException {
         Path copy = placeOfCopy(file);
         if (!Files.exists(copy)) {
@@ -117,16 +119,16 @@ public final class SetupHost implements Network {
         }
     }
 
-    /** Where a file is kept when it is replaced: in a copy that is like it, or under the first free name. */
+    /** The path for a file's backup: an existing identical backup, or the first free name. */
     static Path placeOfCopy(Path file) {
         return IntStream.iterate(1, number -> number + 1)
                 .mapToObj(number -> copyOf(file, number))
-                .filter(copy -> !Files.exists(copy, LinkOption.NOFOLLOW_LINKS) || isAlike(file, copy))
+                .filter(copy -> !Files.exists(copy, LinkOption.NOFOLLOW_LINKS) || isIdentical(file, copy))
                 .findFirst()
                 .orElseThrow();
     }
 
-    private static boolean isAlike(Path file, Path copy) {
+    private static boolean isIdentical(Path file, Path copy) {
         try {
             return Files.mismatch(file, copy) == -1;
         } catch (IOException unreadable) {
@@ -134,7 +136,7 @@ public final class SetupHost implements Network {
         }
     }
 
-    /** Writes a file that only root and the service may read. Other content that was there is kept beside it. */
+    /** Writes a file that only root and the service may read. Keeps a backup of different earlier content. */
     public static void writeSecret(Path file, String text) {
         written(file, () -> {
             if (Files.exists(file) && !Files.readString(file).equals(text)) {
@@ -146,10 +148,10 @@ public final class SetupHost implements Network {
                         file,
                         "posix:group",
                         file.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByGroupName(SERVICE_GROUP));
-                // A file that was there may have had fewer.
+                // The previous file may have had stricter permissions, which replace() keeps.
                 Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r-----"));
             } catch (UserPrincipalNotFoundException noPackage) {
-                // Weir runs as another user here, or as root.
+                // Without the package, Weir runs as root or as another user.
             }
         });
     }

@@ -22,7 +22,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Asks what the options of {@code weir setup} leave out, until the answers make a setup. A wrong option ends the command. */
+/**
+ * Asks for the values that the options of {@code weir setup} omit, until the setup is valid. An invalid option ends the
+ * command.
+ */
 public final class SetupQuestions {
 
     private static final String NONE = "none";
@@ -35,11 +38,11 @@ public final class SetupQuestions {
     private final Map<Part, List<String>> answers = new EnumMap<>(Part.class);
 
     /**
-     * @param usual what holds without an option or an answer
-     * @param parser throws what is wrong with a word
+     * @param defaults the values without an option or an answer
+     * @param parser throws if a word is invalid
      */
     private record Question(
-            String option, String text, List<String> usual, boolean takesSeveral, Consumer<String> parser) {
+            String option, String text, List<String> defaults, boolean takesSeveral, Consumer<String> parser) {
 
         static Question of(Part part) {
             return switch (part) {
@@ -72,7 +75,7 @@ public final class SetupQuestions {
             return new Question(option, text, List.of(defaults), true, parser);
         }
 
-        Optional<String> objection(List<String> words) {
+        Optional<String> error(List<String> words) {
             if (words.size() > 1 && !takesSeveral) {
                 return Optional.of("name only one");
             }
@@ -97,19 +100,19 @@ public final class SetupQuestions {
     }
 
     /**
-     * @param check throws a {@link CommandFailure} if the files of a setup could not run
-     * @throws CommandFailure if an option is wrong, or nobody answers
+     * @param check throws a {@link CommandFailure} if a setup's files are invalid
+     * @throws CommandFailure if an option is invalid, or if the input ends
      */
     public Setup setup(Consumer<Setup> check) {
         Stream.of(Part.values()).forEach(this::requireReadableOption);
         sources(); // fails before the first question
-        if (isOpen(Part.VIPS) || isOpen(Part.TARGETS)) {
+        if (isUnset(Part.VIPS) || isUnset(Part.TARGETS)) {
             Stream.of(Part.VIPS, Part.PORTS, Part.PROTOCOL, Part.TARGETS, Part.PEER)
-                    .filter(this::isOpen)
+                    .filter(this::isUnset)
                     .forEach(this::ask);
         }
         Refusal last = null;
-        int turn = 0;
+        int repeats = 0;
         while (true) {
             if (peer().isPresent()
                     && unasked.peering().isEmpty()
@@ -119,33 +122,33 @@ public final class SetupQuestions {
             }
             Refusal refusal = refusal(check).orElse(null);
             if (refusal == null) {
-                return Setup.of(wish(), services.network());
+                return Setup.of(request(), services.network());
             }
             List<Part> suspects =
                     refusal.parts().stream().filter(this::mayCorrect).toList();
             if (suspects.isEmpty()) {
                 throw new CommandFailure(ExitCode.USAGE, refusal.lines());
             }
-            // While the same is wrong, the answers that may cause it are asked for in turn.
-            turn = refusal.equals(last) ? turn + 1 : 0;
+            // While the same error repeats, cycle through the answers that may cause it.
+            repeats = refusal.equals(last) ? repeats + 1 : 0;
             last = refusal;
             refusal.lines().forEach(out::println);
-            ask(suspects.get(turn % suspects.size()));
+            ask(suspects.get(repeats % suspects.size()));
         }
     }
 
-    /** @param parts those that may be the cause */
+    /** @param parts the answers that may have caused the error */
     private record Refusal(List<String> lines, List<Part> parts) {}
 
     private Optional<Refusal> refusal(Consumer<Setup> check) {
-        if (peer().isEmpty() && !isOpen(Part.GATEWAYS)) {
+        if (peer().isEmpty() && !isUnset(Part.GATEWAYS)) {
             return Optional.of(new Refusal(
                     List.of(
                             "--gateway is for a pair, where it moves: name the other load balancer with --peer, or leave it out"),
                     List.of(Part.PEER)));
         }
         try {
-            check.accept(Setup.of(wish(), services.network()));
+            check.accept(Setup.of(request(), services.network()));
             return Optional.empty();
         } catch (SetupException refused) {
             return Optional.of(new Refusal(List.of(String.valueOf(refused.getMessage())), refused.parts()));
@@ -160,26 +163,26 @@ public final class SetupQuestions {
 
     private void requireReadableOption(Part part) {
         Question question = Question.of(part);
-        question.objection(words(part)).ifPresent(why -> {
+        question.error(words(part)).ifPresent(why -> {
             throw new CommandFailure(ExitCode.USAGE, question.option() + ": " + why);
         });
     }
 
-    private boolean isOpen(Part part) {
+    private boolean isUnset(Part part) {
         return options.getOrDefault(part, List.of()).isEmpty();
     }
 
-    /** The interface is asked for only when the host does not tell it. */
+    /** The interface is asked for only if it cannot be derived from the host's addresses. */
     private boolean mayCorrect(Part part) {
-        return answers.containsKey(part) || (part == Part.INTERFACE && isOpen(part) && !answers.isEmpty());
+        return answers.containsKey(part) || (part == Part.INTERFACE && isUnset(part) && !answers.isEmpty());
     }
 
     private List<String> words(Part part) {
-        return (isOpen(part) ? answers : options)
-                .getOrDefault(part, Question.of(part).usual());
+        return (isUnset(part) ? answers : options)
+                .getOrDefault(part, Question.of(part).defaults());
     }
 
-    /** An empty answer keeps what holds so far. */
+    /** An empty answer keeps the current value. */
     private void ask(Part part) {
         Question question = Question.of(part);
         List<String> before = words(part);
@@ -192,20 +195,20 @@ public final class SetupQuestions {
                     : Stream.of(answer.split("[\\s,]+"))
                             .filter(word -> !word.isEmpty())
                             .toList();
-            Optional<String> objection = words.isEmpty() && part != Part.INTERFACE
+            Optional<String> error = words.isEmpty() && part != Part.INTERFACE
                     ? Optional.of("this needs an answer; Ctrl-D ends without a change")
-                    : question.objection(words);
-            if (objection.isEmpty()) {
+                    : question.error(words);
+            if (error.isEmpty()) {
                 answers.put(part, words);
                 return;
             }
-            out.println(objection.get());
+            out.println(error.get());
         }
     }
 
-    /** Without a terminal, the option to name is the one that nothing stands in for. */
+    /** Without a terminal, the error names an option that has no default. */
     private CommandFailure unanswered(Question question) {
-        Question missing = question.usual().isEmpty() ? question : Question.of(Part.TARGETS);
+        Question missing = question.defaults().isEmpty() ? question : Question.of(Part.TARGETS);
         return new CommandFailure(
                 ExitCode.USAGE,
                 "nothing was set up: "
@@ -217,7 +220,7 @@ public final class SetupQuestions {
                                 : "the input has ended"));
     }
 
-    private SetupRequest wish() {
+    private SetupRequest request() {
         return new SetupRequest(
                 unasked.name(),
                 parsed(Part.VIPS, IpAddress::parse),
@@ -237,7 +240,7 @@ public final class SetupQuestions {
         return addresses("--source-address", unasked.sources());
     }
 
-    /** @throws CommandFailure if a value of the option is no address */
+    /** @throws CommandFailure if a value of the option is not an address */
     public static List<IpAddress> addresses(String option, List<String> words) {
         try {
             return words.stream().map(SetupQuestions::address).distinct().toList();
@@ -260,7 +263,7 @@ public final class SetupQuestions {
                 .map(SetupQuestions::address);
     }
 
-    /** People copy addresses from what {@code ip address} prints. */
+    /** Explains a prefix length, because users copy addresses from the output of {@code ip address}. */
     private static IpAddress address(String word) {
         if (word.matches(".+/[0-9]+")) {
             throw new IllegalArgumentException("'" + word + "' has a prefix length: write the address alone, "

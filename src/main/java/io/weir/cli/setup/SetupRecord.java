@@ -28,7 +28,7 @@ final class SetupRecord {
 
     private static final String HEADER = "weir-setup 1";
 
-    /** Root acts on these lines, so they can name only the files and services that setup knows. */
+    /** Root acts on these lines, so they may name only the files and services that setup knows. */
     private static final String FILES =
             "(weir/weir\\.edn|weir/keyring|weir/addresses|keepalived/keepalived\\.conf|bird/bird\\.conf)";
 

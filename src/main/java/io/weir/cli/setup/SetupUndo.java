@@ -65,7 +65,7 @@ public final class SetupUndo {
                 .getOrDefault(addresses, Optional.of(addresses))
                 .map(AddressFile::read)
                 .orElse(List.of());
-        // A flush succeeds also if the service has never added the address.
+        // Unlike a delete, a flush succeeds even if the service never added the address.
         AddressFile.read(addresses).stream()
                 .filter(address -> !kept.contains(address))
                 .forEach(address -> before.add(List.of(("ip address flush to " + address).split(" "))));
@@ -105,9 +105,9 @@ public final class SetupUndo {
     }
 
     /**
-     * A command that fails does not stop the others, because a half-restored host would serve nobody.
+     * Runs all steps. A failed command does not stop the others, because a half-restored host would serve no clients.
      *
-     * @param runsCommands false if the files are not those of this host's services
+     * @param runsCommands false if the files are not in /etc, so that no service reads them
      * @return the exit code
      */
     public int run(CommandServices services, boolean runsCommands, PrintWriter out) {
@@ -135,7 +135,7 @@ public final class SetupUndo {
         return ExitCode.DONE;
     }
 
-    /** Renames only, which keeps owner and permissions, and follows no link in a directory that belongs to BIRD's user. */
+    /** Uses only renames, which keep owner and permissions, and follow no symlink in the directory of BIRD's user. */
     private static void restore(Path file, Optional<Path> copy) {
         try {
             if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {

@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Weir in the place of another balancer on this host: its files, and the steps to switch over and to go back. */
+/** Replaces another load balancer on this host with Weir: provides the files, and the steps to switch over and back. */
 public final class Switchover {
 
     private final Import imported;
@@ -85,7 +85,7 @@ public final class Switchover {
                 .toList();
     }
 
-    /** The files of a host that joins, and so takes the configuration and the keys of the cluster. */
+    /** The files for a host that joins a cluster, with the cluster's configuration and keys. */
     public SetupFiles filesForJoining(String configuration, String keys) {
         return files(configuration, true, Optional.of(keys), List.of());
     }

@@ -1,5 +1,5 @@
 /**
- * The user's side of {@code weir setup}: asks the questions, looks at this host's network, and writes the files that
- * {@code io.weir.config.setup} drafts.
+ * The interactive part of {@code weir setup}: asks the questions, reads this host's network, and writes the files that
+ * {@code io.weir.config.setup} generates.
  */
 package io.weir.cli.setup;

@@ -44,7 +44,7 @@ public final class BpfMap implements AutoCloseable {
     private final MapInfo info;
     private final int valueSize;
 
-    /** Takes the descriptor over. */
+    /** Takes ownership of the descriptor. */
     BpfMap(int descriptor) {
         this.descriptor = new Descriptor(descriptor);
         this.info = KernelInfo.map(descriptor);
@@ -62,7 +62,7 @@ public final class BpfMap implements AutoCloseable {
         return new BpfMap(BY_ID.check("opening map " + id, id));
     }
 
-    /** Creates an array that may be put into a map of maps, whatever size that has declared. */
+    /** Creates an array for a map of maps. Its size may differ from the declared inner size. */
     public static BpfMap innerArray(String name, int valueSize, int entries) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment options = arena.allocate(32, 8); // the beginning of struct bpf_map_create_opts
@@ -227,7 +227,7 @@ public final class BpfMap implements AutoCloseable {
         BatchOperations.updateAll(this, keys, values, count);
     }
 
-    /** Maps an array into memory that was created with BPF_F_MMAPABLE. */
+    /** Maps an array into memory. The array must have been created with BPF_F_MMAPABLE. */
     public MappedArray map() {
         return new MappedArray(this);
     }

@@ -69,7 +69,7 @@ public final class BpfObject implements AutoCloseable {
         return open(name, elf, 0);
     }
 
-    /** @param logLevel of the verifier: 0 reports only refusals, 1 always reports, 2 reports more, 4 adds statistics */
+    /** @param logLevel the verifier's log level: 0 only failures, 1 always, 2 verbose, 4 adds statistics */
     public static BpfObject open(String name, byte[] elf, int logLevel) {
         Arena arena = Arena.ofConfined();
         try {

@@ -13,7 +13,7 @@ public final class BpfProgram implements AutoCloseable {
 
     private final Descriptor descriptor;
 
-    /** Takes the descriptor over. */
+    /** Takes ownership of the descriptor. */
     BpfProgram(int descriptor) {
         this.descriptor = new Descriptor(descriptor);
     }

@@ -19,17 +19,19 @@ import java.util.stream.Stream;
  */
 public final class Btf {
 
-    /** Apart, so that libbpf is not loaded to read a file. */
+    /** A separate class, so that reading a file does not load libbpf. */
     private static final class Kernel {
         static final NativeFunction BY_ID = NativeFunction.libbpfInt("bpf_btf_get_fd_by_id", JAVA_INT);
     }
 
-    /** The compiler treats these as plain numbers; only the type names of {@code linux/types.h} tell the byte order. */
+    /**
+     * The compiler treats these as plain integers; only the type names of {@code linux/types.h} show the byte order.
+     */
     private static final Set<String> BIG_ENDIAN = Set.of("__be16", "__be32", "__be64");
 
     private final List<BtfType> types;
 
-    /** Structs and enums, which share their names in C. */
+    /** Structs and enums by name; C has one namespace for both. */
     private final Map<String, BtfType> named = new HashMap<>();
 
     private Btf(List<BtfType> types) {
@@ -44,7 +46,7 @@ public final class Btf {
     /**
      * A struct.
      *
-     * @param size bytes
+     * @param size the size in bytes
      */
     public record Struct(String name, int size, List<Field> fields) {
         public Struct {
@@ -61,11 +63,11 @@ public final class Btf {
     /**
      * A member of a struct.
      *
-     * @param offset bytes from its start
-     * @param size bytes of one element
-     * @param count elements of an array, 1 otherwise
-     * @param bigEndian whether it is in network order: its type is {@code __be16}, {@code __be32} or {@code __be64}
-     * @param struct the name of its type, if it is a struct
+     * @param offset the offset in bytes
+     * @param size the size of one element in bytes
+     * @param count the number of array elements; otherwise 1
+     * @param bigEndian whether the type is {@code __be16}, {@code __be32} or {@code __be64}
+     * @param struct the name of the member's type, if that is a struct
      */
     public record Field(String name, int offset, int size, int count, boolean bigEndian, Optional<String> struct) {}
 
@@ -73,10 +75,10 @@ public final class Btf {
      * A map as the object declares it.
      *
      * @param type BPF_MAP_TYPE_*
-     * @param key name of the key's type, empty without
-     * @param keySize bytes, 0 without
-     * @param value name of the value's type, empty without
-     * @param valueSize bytes, 0 without
+     * @param key the name of the key's type, if that is a struct
+     * @param keySize the key's size in bytes; 0 if there is no key
+     * @param value the name of the value's type, if that is a struct
+     * @param valueSize the value's size in bytes; 0 if there is no value
      */
     public record MapDeclaration(
             String name,
@@ -97,7 +99,7 @@ public final class Btf {
         return new Btf(BtfParser.parse(BtfParser.section(elf)));
     }
 
-    /** Reads types the kernel holds. */
+    /** Reads the kernel's BTF object with this id. */
     public static Btf ofKernel(int id) {
         try (Descriptor descriptor = new Descriptor(Kernel.BY_ID.check("opening types " + id, id))) {
             return new Btf(BtfParser.parse(ByteBuffer.wrap(KernelInfo.btf(descriptor.number()))));
@@ -111,7 +113,7 @@ public final class Btf {
                 .map(this::describe);
     }
 
-    /** A struct by the number a map names its key or value with; typedefs are followed. */
+    /** Finds a struct by type id, as a map has for its key and value. Follows typedefs. */
     public Optional<Struct> struct(int typeId) {
         BtfType type = resolve(typeId);
         return type.kind() == BtfType.STRUCT ? Optional.of(describe(type)) : Optional.empty();

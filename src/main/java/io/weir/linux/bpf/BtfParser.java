@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads BTF, little-endian, as clang and the kernel write it on the machines we run on. */
+/** Parses little-endian BTF, as clang and the kernel write it on all supported architectures. */
 final class BtfParser {
 
     private static final int MAGIC = 0xeb9f;
@@ -56,7 +56,7 @@ final class BtfParser {
 
     private List<BtfType> types() {
         if ((bytes.getShort(0) & 0xffff) != MAGIC) {
-            throw new IllegalArgumentException("this is no BTF");
+            throw new IllegalArgumentException("the data is not BTF");
         }
         int header = bytes.getInt(4);
         int from = header + bytes.getInt(8);

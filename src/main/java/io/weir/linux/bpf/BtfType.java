@@ -3,13 +3,13 @@ package io.weir.linux.bpf;
 import java.util.List;
 
 /**
- * One entry of the type section, as it stands there.
+ * One raw entry of the BTF type section.
  *
  * @param kind BTF_KIND_*
- * @param size bytes of a type that has a size
- * @param reference the type it refers to: target, alias, element
- * @param count elements of an array
- * @param members of structs (value: offset in bits), enums (value) and sections (type)
+ * @param size the size in bytes, if the kind has one
+ * @param reference the id of the pointer's target, the aliased type or the array's element
+ * @param count the number of array elements
+ * @param members the members of a struct (value is the bit offset), an enum (value) or a section (type)
  */
 record BtfType(int kind, String name, int size, int reference, int count, List<Member> members) {
 
@@ -38,7 +38,7 @@ record BtfType(int kind, String name, int size, int reference, int count, List<M
         return kind == ENUM || kind == ENUM64;
     }
 
-    /** Whether it only gives another type a name or a property. */
+    /** Whether this is a typedef, a qualifier or a tag of another type. */
     boolean isAlias() {
         return kind == TYPEDEF || kind == VOLATILE || kind == CONST || kind == RESTRICT || kind == TYPE_TAG;
     }

@@ -26,7 +26,7 @@ final class KernelInfo {
 
     static MapInfo map(int descriptor) {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment info = get("reading what a map is", descriptor, MAP_BYTES, arena);
+            MemorySegment info = get("reading a map's properties", descriptor, MAP_BYTES, arena);
             return new MapInfo(
                     info.get(JAVA_INT, 0),
                     info.get(JAVA_INT, 4),
@@ -43,7 +43,7 @@ final class KernelInfo {
 
     static ProgramInfo program(int descriptor) {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment info = get("reading what a program is", descriptor, PROGRAM_BYTES, arena);
+            MemorySegment info = get("reading a program's properties", descriptor, PROGRAM_BYTES, arena);
             return new ProgramInfo(
                     info.get(JAVA_INT, 0),
                     info.get(JAVA_INT, 4),
@@ -55,7 +55,7 @@ final class KernelInfo {
     /** The ids of the maps a program uses. */
     static int[] programMaps(int descriptor) {
         try (Arena arena = Arena.ofConfined()) {
-            int count = get("reading what a program is", descriptor, PROGRAM_BYTES, arena)
+            int count = get("reading a program's properties", descriptor, PROGRAM_BYTES, arena)
                     .get(JAVA_INT, 52);
             MemorySegment ids = arena.allocate(JAVA_INT, Math.max(1, count));
             MemorySegment info = arena.allocate(PROGRAM_BYTES, 8);
@@ -68,7 +68,7 @@ final class KernelInfo {
 
     static LinkInfo link(int descriptor) {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment info = get("reading what a link is", descriptor, LINK_BYTES, arena);
+            MemorySegment info = get("reading a link's properties", descriptor, LINK_BYTES, arena);
             return new LinkInfo(
                     info.get(JAVA_INT, 0),
                     info.get(JAVA_INT, 4),

@@ -4,9 +4,9 @@ package io.weir.linux.bpf;
  * The properties of a map in the kernel.
  *
  * @param type BPF_MAP_TYPE_* of linux/bpf.h
- * @param id of the map while it exists
- * @param keySize bytes, 0 for maps without keys
- * @param valueSize bytes of one value; for a per-CPU map, of the value of one CPU
+ * @param id the map's id
+ * @param keySize the key's size in bytes; 0 for maps without keys
+ * @param valueSize the value's size in bytes; for a per-CPU map, the size for one CPU
  * @param maxEntries capacity
  * @param flags BPF_F_* of map creation
  * @param name up to 15 characters

@@ -4,7 +4,7 @@ package io.weir.linux.bpf;
  * The properties of a program in the kernel.
  *
  * @param type BPF_PROG_TYPE_* of linux/bpf.h
- * @param id of the program while it exists
+ * @param id the program's id
  * @param name up to 15 characters
  * @param tag hash of its instructions, hexadecimal
  */

@@ -23,10 +23,10 @@ public final class TcChain {
     private TcChain() {}
 
     /**
-     * The programs that see packets before another program.
+     * Lists the programs that run before a given program.
      *
-     * @param id of that program
-     * @return id and name of each, in the order they run
+     * @param id the id of the given program
+     * @return each program's id and name, in execution order
      */
     public static List<String> ahead(int interfaceIndex, TcDirection direction, int id) {
         List<String> ahead = new ArrayList<>();

@@ -72,7 +72,7 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
         return priorities(interfaceIndex, direction).findAny().isEmpty();
     }
 
-    /** The filters that see packets before this one, one text for each. */
+    /** Describes each filter that runs before this one. */
     public List<String> ahead() {
         return priorities(interfaceIndex, direction)
                 .filter(other -> other < priority)

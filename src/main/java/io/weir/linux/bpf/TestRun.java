@@ -20,7 +20,7 @@ import java.lang.foreign.MemorySegment;
  */
 public record TestRun(byte[] packet, byte[] context, int room, int repeat, int flags) {
 
-    /** Really sends the packets: {@code repeat} of them, XDP only. */
+    /** The flag that transmits the packet {@code repeat} times. XDP only. */
     public static final int LIVE_FRAMES = 2;
 
     // struct bpf_test_run_opts

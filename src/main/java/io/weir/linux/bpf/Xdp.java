@@ -48,8 +48,8 @@ public final class Xdp {
     }
 
     /**
-     * @param programId id of the attached program
-     * @param mode native also stands for offloaded
+     * @param programId the id of the attached program
+     * @param mode the mode; an offloaded program counts as native
      */
     public record Attached(int programId, Mode mode) {}
 

@@ -10,7 +10,11 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.ToIntFunction;
 
-/** What a directory has under a name: the thing itself, not what a link leads to. */
+/**
+ * The attributes of a directory entry, as from lstat(2). A symlink is not followed.
+ *
+ * @param names the number of hard links
+ */
 record Entry(Path path, int mode, int user, int group, int names) {
 
     private static final int TYPE = 0170000;
@@ -24,7 +28,7 @@ record Entry(Path path, int mode, int user, int group, int names) {
     private static final int OTHERS_WRITE = 0002;
     private static final int OTHERS_ENTER = 0001;
 
-    /** Empty if there is nothing. */
+    /** Empty if the path does not exist. */
     static Optional<Entry> of(Path path) throws IOException {
         try {
             Map<String, Object> found =
@@ -53,7 +57,7 @@ record Entry(Path path, int mode, int user, int group, int names) {
         return (mode & TYPE) == FILE;
     }
 
-    /** Whether users may remove from this directory only what is theirs, as from /tmp. */
+    /** Whether users may remove only their own entries from this directory, as in /tmp. */
     boolean isSticky() {
         return (mode & STICKY) != 0;
     }
@@ -66,17 +70,17 @@ record Entry(Path path, int mode, int user, int group, int names) {
         return (mode & OTHERS_WRITE) != 0;
     }
 
-    /** Whether users may go through this directory who are neither its owner nor in its group. */
+    /** Whether the directory has the search permission for others (o+x). */
     boolean othersEnter() {
         return (mode & OTHERS_ENTER) != 0;
     }
 
-    /** Whether users that are not trusted may write to it. */
+    /** Whether untrusted users may write to this entry. */
     boolean isOpen(Trust trust) {
         return othersWrite() || (mode & GROUP_WRITES) != 0 && !trust.hasGroup(group);
     }
 
-    /** The name of the user that owns it, or the number of a user without a name. */
+    /** The owner's name, or the user id if it has no name. */
     String owner() {
         try {
             return Files.getOwner(path, LinkOption.NOFOLLOW_LINKS).getName();

@@ -7,15 +7,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What users of the host who are neither a file's owner nor in its group may do with it. For warnings about files that Weir reads
- * wherever they are; {@link SafePath} refuses.
+ * The access to a file of users who are neither its owner nor in its group. Used for warnings about files that Weir
+ * reads from any location; {@link SafePath} refuses unsafe paths instead.
  *
- * @param isReadable whether they can read it
- * @param changeable the file, or a folder above it, that they can change. In such a folder they can put another file in its place.
+ * @param isReadable whether such users can read the file
+ * @param changeable the file if they can write to it, or a parent directory in which they can replace it
  */
 public record FileAccess(boolean isReadable, Optional<Path> changeable) {
 
-    /** A file that they cannot get at, or that does not exist. */
+    /** The result for a file that others cannot access, or that does not exist. */
     public static final FileAccess NONE = new FileAccess(false, Optional.empty());
 
     public static FileAccess of(Path file) {
@@ -29,7 +29,7 @@ public record FileAccess(boolean isReadable, Optional<Path> changeable) {
             boolean isReached = folders.stream().allMatch(Entry::othersEnter);
             return new FileAccess(
                     isReached && found.get().othersRead(),
-                    replaceable(folders(file.toAbsolutePath().normalize())) // it can be a link
+                    replaceable(folders(file.toAbsolutePath().normalize())) // the path may be a symlink
                             .or(() -> replaceable(folders))
                             .or(() -> Optional.of(real)
                                     .filter(_ -> isReached && found.get().othersWrite())));
@@ -38,7 +38,7 @@ public record FileAccess(boolean isReadable, Optional<Path> changeable) {
         }
     }
 
-    /** The uppermost folder in which they can put something else in the place of the file, or of a folder above it. */
+    /** The topmost directory in which others can replace the file or one of its parents. */
     private static Optional<Path> replaceable(List<Entry> folders) {
         return folders.stream()
                 .takeWhile(Entry::othersEnter)
@@ -47,7 +47,7 @@ public record FileAccess(boolean isReadable, Optional<Path> changeable) {
                 .findFirst();
     }
 
-    /** From the root down. */
+    /** The file's parent directories, starting at the root. */
     private static List<Entry> folders(Path file) throws IOException {
         List<Entry> folders = new ArrayList<>();
         for (Path folder = file.getParent(); folder != null; folder = folder.getParent()) {

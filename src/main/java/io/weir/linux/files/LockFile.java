@@ -12,11 +12,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Locks between processes: one for each byte of a file that only its owner can open. The kernel releases a lock when its process
- * ends, for whatever reason.
+ * Locks between processes, one for each byte of a file that only its owner can open. The kernel releases a lock when
+ * its process ends.
  *
- * <p>Earlier versions take an exclusive lock on another file, which every user could open for reading. Such a user can only share
- * locks there. So a shared lock is taken there, too: it excludes the earlier versions, and no other user can prevent it.
+ * <p>Earlier versions take an exclusive lock on another file, which every user could open for reading. So this class
+ * also takes a shared lock on that file. It excludes earlier versions, and other users cannot block it, because they
+ * can take only shared locks.
  */
 public final class LockFile {
 
@@ -25,7 +26,9 @@ public final class LockFile {
     private final Path file;
     private final Path former;
 
-    /** They stay open: closing any descriptor of a file releases all locks that the process has on it (fcntl(2)). */
+    /**
+     * The channels stay open: closing any descriptor of a file releases all of the process's locks on it (fcntl(2)).
+     */
     private @Nullable FileChannel opened;
 
     private @Nullable FileChannel formerOpened;
@@ -36,7 +39,7 @@ public final class LockFile {
         this.former = former;
     }
 
-    /** A lock that this process has. */
+    /** A lock that this process holds. */
     public record Held(FileLock lock, FileLock formerLock) implements AutoCloseable {
 
         @Override
@@ -53,7 +56,7 @@ public final class LockFile {
      * @throws OverlappingFileLockException if this process has it
      */
     public Optional<Held> tryLock(long position) throws IOException {
-        FileChannel formerFile = formerFile(); // if that fails, nothing is locked
+        FileChannel formerFile = formerFile(); // open it first, so that a failure leaves nothing locked
         FileLock lock = file().tryLock(position, 1, false);
         if (lock == null) {
             return Optional.empty();
@@ -66,9 +69,9 @@ public final class LockFile {
         return Optional.of(new Held(lock, shared));
     }
 
-    /** Takes the first lock, and waits for it if another process has it. */
+    /** Takes the lock on byte 0, and waits if another process holds it. */
     public Held lock() throws IOException {
-        FileChannel formerFile = formerFile(); // if that fails, nothing is locked
+        FileChannel formerFile = formerFile(); // open it first, so that a failure leaves nothing locked
         return new Held(file().lock(0, 1, false), formerFile.lock(0, 1, true));
     }
 
@@ -89,7 +92,7 @@ public final class LockFile {
     private static FileChannel open(Path path) throws IOException {
         Optional<Entry> before = Entry.of(SafePath.resolve(path));
         if (before.isPresent()) {
-            SafePath.requireOwner(before.get(), Trust.OF_THIS_PROCESS); // who could lock it
+            SafePath.requireOwner(before.get(), Trust.OF_THIS_PROCESS); // an untrusted owner could lock the file
         }
         OwnFiles.Opened made = OwnFiles.open(path, OwnFiles.FOR_OWNER);
         if (before.filter(entry -> (entry.mode() & 077) != 0).isPresent()) {

@@ -22,18 +22,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Creates, replaces, reads and removes files. Every method throws an {@link UntrustedFileException} where another user could steer
- * it. Links of trusted users are followed, as in /var/run, or where an operator has moved the logs.
+ * Creates, replaces, reads and removes files safely. Every method throws an {@link UntrustedFileException} if an
+ * untrusted user could redirect it to another file. Symlinks of trusted users are followed, such as /var/run, or a log
+ * directory that an operator has moved.
  */
 public final class OwnFiles {
 
-    /** Where nodes leave files for other processes, until the host is started again. */
+    /** The directory of runtime files, which a reboot clears. */
     public static final Path RUN = Path.of("/run/weir");
 
     /** For files that others may read. */
     public static final String FOR_ALL = "rw-r--r--";
 
-    /** For files with addresses of clients: others read them when the operator has given them the group. */
+    /** For files with client addresses. The operator grants access through the group. */
     public static final String FOR_GROUP = "rw-r-----";
 
     public static final String FOR_OWNER = "rw-------";
@@ -42,7 +43,7 @@ public final class OwnFiles {
 
     private OwnFiles() {}
 
-    /** An open file, and where it is. */
+    /** An open file and its resolved path. */
     public record Opened(FileChannel channel, Path file) {}
 
     /**
@@ -60,11 +61,11 @@ public final class OwnFiles {
                 file,
                 Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE),
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions)));
-        hand(file);
+        assignToServiceUser(file);
         return new Opened(made, file);
     }
 
-    /** The path without links, after its directories have been made. */
+    /** Creates the parent directories, and returns the path with symlinks resolved. */
     public static Path placeFor(Path path) throws IOException {
         Path directory = SafePath.resolve(path).getParent();
         if (directory != null) {
@@ -73,7 +74,7 @@ public final class OwnFiles {
         return SafePath.resolve(path);
     }
 
-    /** The directory without links, after it has been made. */
+    /** Creates a directory if necessary, and returns its path with symlinks resolved. */
     private static Path directory(Path path) throws IOException {
         Path directory = SafePath.resolve(path);
         if (Files.isDirectory(directory)) {
@@ -83,17 +84,17 @@ public final class OwnFiles {
             directory(directory.getParent());
         }
         try {
-            // Whatever the umask, others may not write to it.
+            // Others get no write permission, whatever the umask.
             Files.createDirectory(directory, PosixFilePermissions.asFileAttribute(DIRECTORY));
             openToReaders(directory, DIRECTORY);
-            hand(directory);
+            assignToServiceUser(directory);
         } catch (FileAlreadyExistsException faster) {
-            // Another process. The next line looks at its user.
+            // Another process created it. The next line checks its owner.
         }
         return SafePath.resolve(directory);
     }
 
-    /** Processes of other users read what is in {@link #RUN}, as keepalived's scripts, also if Weir has a narrow umask. */
+    /** Overrides a strict umask in {@link #RUN}, whose files other users read, such as keepalived's scripts. */
     private static void openToReaders(Path made, Set<PosixFilePermission> permissions) throws IOException {
         if (made.startsWith(RUN)) {
             Files.setPosixFilePermissions(made, permissions);
@@ -101,10 +102,10 @@ public final class OwnFiles {
     }
 
     /**
-     * Begins a log anew, for the same user and group as before and for nobody else.
+     * Rotates a log: creates an empty file with the same owner and group, and no wider permissions.
      *
-     * @param file an existing one, as {@link #open} has returned it
-     * @param away the new name of the old file; without one it is removed
+     * @param file an existing file, as returned by {@link #open}
+     * @param away the new name of the old file; if empty, the old file is removed
      */
     public static void renew(Path file, Optional<Path> away, String permissions) throws IOException {
         Set<PosixFilePermission> allowed = PosixFilePermissions.fromString(permissions);
@@ -121,7 +122,7 @@ public final class OwnFiles {
             Files.setAttribute(file, "unix:gid", group, LinkOption.NOFOLLOW_LINKS);
             Files.setAttribute(file, "unix:uid", user, LinkOption.NOFOLLOW_LINKS);
         } catch (IOException notAllowed) {
-            // Only root can give files away, and the members of a group can give it theirs.
+            // Only root can change the owner, and only a group's members can assign that group.
         }
     }
 
@@ -136,9 +137,9 @@ public final class OwnFiles {
     }
 
     /**
-     * The same for a directory that other processes list: the unfinished file is in another one.
+     * Like {@link #replace}, for a directory that other processes list, so the temporary file must be elsewhere.
      *
-     * @param unfinished on the same file system
+     * @param unfinished the temporary file, on the same file system
      */
     public static void replaceBy(Path unfinished, Path path, List<String> lines, String permissions)
             throws IOException {
@@ -146,15 +147,15 @@ public final class OwnFiles {
     }
 
     /**
-     * Replaces a file in a directory of another user. The file is finished above that directory and only renamed into it, so that
-     * user cannot steer anything.
+     * Replaces a file in another user's directory. The file is written in the parent directory and then renamed, so
+     * that user cannot redirect the write.
      *
-     * @param oldName under which the present file stays, if there is one
+     * @param oldName the name under which an existing file is kept
      */
     public static void moveInto(Path directory, String name, String text, String oldName) throws IOException {
         Path foreign = name(directory);
         if (!Files.isDirectory(foreign, LinkOption.NOFOLLOW_LINKS)) {
-            throw new FileSystemException(directory.toString(), null, "it is no directory");
+            throw new FileSystemException(directory.toString(), null, "it is not a directory");
         }
         Path unfinished = foreign.resolveSibling("." + name + ".new");
         Path file = foreign.resolve(name);
@@ -177,14 +178,14 @@ public final class OwnFiles {
         }
         fill(unfinished, text, allowed);
         Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        if (!file.startsWith(RUN)) { // the new name is on the disk only when its directory is
+        if (!file.startsWith(RUN)) { // sync the directory, or the rename may not be on disk
             try (FileChannel directory = FileChannel.open(file.resolveSibling("."))) {
                 directory.force(true);
             }
         }
     }
 
-    /** Writes a file that is not in use yet. */
+    /** Writes a temporary file. */
     private static void fill(Path file, String text, Set<PosixFilePermission> permissions) throws IOException {
         Files.deleteIfExists(file); // left by a process that was killed
         try (FileChannel channel = FileChannel.open(
@@ -195,32 +196,32 @@ public final class OwnFiles {
             while (bytes.hasRemaining()) {
                 channel.write(bytes);
             }
-            if (!file.startsWith(RUN)) { // which does not outlive a crash of the host
+            if (!file.startsWith(RUN)) { // /run does not survive a crash, so it needs no sync
                 channel.force(true);
             }
         }
         openToReaders(file, permissions);
-        hand(file);
+        assignToServiceUser(file);
     }
 
-    /** Creates a file with its text at once. If another process is faster, its file stays. */
+    /** Atomically creates a file with its content. If another process creates it first, that file stays. */
     public static void create(Path path, String text, String permissions) throws IOException {
         Path file = placeFor(path);
-        Path young = file.resolveSibling(
+        Path temporary = file.resolveSibling(
                 file.getFileName() + "." + ProcessHandle.current().pid());
-        fill(young, text, PosixFilePermissions.fromString(permissions));
+        fill(temporary, text, PosixFilePermissions.fromString(permissions));
         try {
-            Files.createLink(file, young);
+            Files.createLink(file, temporary);
         } catch (FileAlreadyExistsException another) {
-            // which is complete, too
+            // The other process's file is complete too.
         } catch (UnsupportedOperationException noLinks) {
-            Files.move(young, file, StandardCopyOption.ATOMIC_MOVE);
+            Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
         } finally {
-            Files.deleteIfExists(young);
+            Files.deleteIfExists(temporary);
         }
     }
 
-    /** The name itself, in a directory without links. A link of this name is not followed. */
+    /** Creates and resolves the parent directory. The last component is not followed if it is a symlink. */
     private static Path name(Path path) throws IOException {
         Path whole = path.toAbsolutePath();
         return directory(whole.resolveSibling(".")).resolve(String.valueOf(whole.getFileName()));
@@ -229,8 +230,8 @@ public final class OwnFiles {
     /**
      * Reads a file that only trusted users can have written.
      *
-     * @throws NoSuchFileException if there is none
-     * @throws IOException also if it has more bytes than any that Weir writes
+     * @throws NoSuchFileException if the file does not exist
+     * @throws IOException if the file is untrusted, unreadable or larger than {@code maxBytes}
      */
     public static String read(Path path, int maxBytes) throws IOException {
         Path file = SafePath.resolve(path);
@@ -241,7 +242,7 @@ public final class OwnFiles {
         SafePath.requireOwner(entry, Trust.OF_THIS_PROCESS);
         if (entry.isOpen(Trust.OF_THIS_PROCESS)) {
             throw new UntrustedFileException("other users may write to " + file
-                    + ", so weir does not act on it: remove it," + " or forbid that (chmod go-w " + file + ")");
+                    + ", so weir does not trust it: remove it," + " or forbid that (chmod go-w " + file + ")");
         }
         try (InputStream stream = Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS)) {
             byte[] bytes = stream.readNBytes(maxBytes + 1);
@@ -253,15 +254,15 @@ public final class OwnFiles {
     }
 
     /**
-     * Checks a path that something else will use.
+     * Checks a path that other code will use.
      *
-     * @throws UntrustedFileException if another user has made or could replace anything on it
+     * @throws UntrustedFileException if an untrusted user owns or could replace any of its components
      */
     public static void require(Path path) throws IOException {
         SafePath.resolve(path);
     }
 
-    /** Makes a directory with these permissions, or gives them to one that exists and is of this user. */
+    /** Creates a directory with these permissions, or sets them on an existing directory that this user owns. */
     public static void directory(Path path, String permissions) throws IOException {
         Path directory = directory(path);
         Set<PosixFilePermission> wanted = PosixFilePermissions.fromString(permissions);
@@ -273,18 +274,21 @@ public final class OwnFiles {
         }
     }
 
-    /** Takes from others the right to write to a directory of this user, which a process without a umask has given them. */
+    /**
+     * Removes the group's and others' write permission from this user's directory, if untrusted users have it. A
+     * process without a umask may have granted it.
+     */
     public static void close(Path path) throws IOException {
         narrow(Entry.of(existing(path)).filter(entry -> entry.isDirectory() && !entry.isSticky()));
     }
 
-    /** The same for all that the directory holds of this user. */
+    /** Like {@link #close}, for a directory and everything in it that this user owns. */
     public static void closeAll(Path directory) throws IOException {
         close(directory);
         if (Entry.of(existing(directory)).filter(OwnFiles::isOwn).isEmpty()) {
             return;
         }
-        try (Stream<Path> held = Files.list(directory)) { // which nobody else can exchange from here on
+        try (Stream<Path> held = Files.list(directory)) { // other users can no longer replace its entries
             for (Path each : held.toList()) {
                 if (Files.isDirectory(each, LinkOption.NOFOLLOW_LINKS)) {
                     closeAll(each);
@@ -317,14 +321,14 @@ public final class OwnFiles {
         Files.deleteIfExists(existing(path));
     }
 
-    /** As {@link #name}, but makes no directory. */
+    /** Like {@link #name}, but creates no directory. */
     private static Path existing(Path path) throws IOException {
         Path whole = path.toAbsolutePath();
         return SafePath.resolve(whole.resolveSibling(".")).resolve(String.valueOf(whole.getFileName()));
     }
 
-    /** What root makes in a directory of the service's user belongs to that user. */
-    private static void hand(Path made) throws IOException {
+    /** If root creates a file in a directory of the service's user, assigns the file to that user. */
+    private static void assignToServiceUser(Path made) throws IOException {
         Path directory = made.getParent();
         if (Trust.OF_THIS_PROCESS.self() != 0 || directory == null) {
             return;

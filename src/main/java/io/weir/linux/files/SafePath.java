@@ -9,12 +9,12 @@ import java.util.Deque;
 import java.util.Optional;
 
 /**
- * Follows a path from the root of the file system, and accepts only what trusted users have made and nobody else can replace.
- * What it returns stays as it is while it is used, because those who could change it are trusted.
+ * Resolves a path from the root, and accepts only components that trusted users own and no other user can replace. So
+ * only trusted users can change the result while it is in use.
  */
 final class SafePath {
 
-    private static final int MAX_LINKS = 40; // as the kernel
+    private static final int MAX_LINKS = 40; // the kernel's limit
 
     private final Trust trust;
     private final Deque<Path> ahead = new ArrayDeque<>();
@@ -29,10 +29,10 @@ final class SafePath {
     }
 
     /**
-     * The path without links. It need not exist. The file itself may belong to another user; who believes what it contains also
-     * calls {@link #requireOwner}.
+     * Returns the path with symlinks resolved. It need not exist. The file itself may belong to another user, so a
+     * caller that trusts its content must also call {@link #requireOwner}.
      *
-     * @throws UntrustedFileException if another user made or could replace anything on it
+     * @throws UntrustedFileException if an untrusted user owns or could replace a directory or symlink on the path
      */
     static Path resolve(Path path) throws IOException {
         return resolve(path, Trust.OF_THIS_PROCESS);
@@ -47,7 +47,7 @@ final class SafePath {
             Path name = ahead.pop();
             if (name.toString().equals("..")) {
                 place = Optional.ofNullable(place.getParent()).orElse(place);
-                isShared = true; // it may be
+                isShared = true; // assume the worst
             } else if (!name.toString().isEmpty() && !name.toString().equals(".")) {
                 Optional<Entry> entry = Entry.of(place.resolve(name));
                 if (entry.isEmpty()) {
@@ -79,7 +79,7 @@ final class SafePath {
         }
     }
 
-    /** Checks that a trusted user has something, and so decides what it contains or where it leads. */
+    /** Checks that a trusted user owns the entry, because the owner controls its content or target. */
     static void requireOwner(Entry entry, Trust trust) throws IOException {
         if (!trust.has(entry.user()) && (entry.isLink() || !Trust.isServiceUser(entry.user()))) {
             throw new UntrustedFileException(entry.path() + " belongs to the user " + entry.owner()
@@ -89,7 +89,7 @@ final class SafePath {
     }
 
     private void require(Entry entry) throws IOException {
-        // An operator can give a log to another user, as logrotate does: that opens no way to other files.
+        // A regular file may have another owner, as logrotate sets it. That cannot redirect to other files.
         if (!entry.isFile() || isShared) {
             requireOwner(entry, trust);
         }
@@ -98,7 +98,7 @@ final class SafePath {
                     + ", and could lead weir to other files by it: forbid that (chmod go-w " + entry.path()
                     + "), or name another place");
         }
-        // Where the kernel lets users link to files of others, the name may be a stranger's and the file not.
+        // Where the kernel allows hard links to other users' files, an untrusted user may have created this name.
         if (isShared && entry.isFile() && entry.names() > 1) {
             throw new UntrustedFileException(entry.path()
                     + " has another name elsewhere, and others may write to its directory: remove it, or name another"

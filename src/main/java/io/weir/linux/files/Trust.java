@@ -10,19 +10,19 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Who may decide where Weir reads and writes: root, the user that runs Weir, and the one who called sudo for it, who may have the
- * configuration and the logs at home.
+ * The users who may control the paths that Weir reads and writes: root, the user that runs Weir, and the user who
+ * invoked sudo, who may keep the configuration and logs in a home directory.
  */
 record Trust(int self, Set<Integer> users, Set<Integer> groups) {
 
     /**
-     * Groups below are those of the system: distributions give directories to them, as Ubuntu /var/log to syslog. People are in groups
-     * from here on, and in {@link #EVERYBODY}.
+     * Lower group ids belong to the system, and distributions assign directories to them, such as /var/log to syslog on
+     * Ubuntu. Login users are in groups from this id on, and in {@link #USERS_GROUP}.
      */
-    private static final int FIRST_OF_PEOPLE = 1000;
+    private static final int FIRST_LOGIN_GROUP = 1000;
 
-    /** The group "users", in which some distributions have all people. */
-    private static final int EVERYBODY = 100;
+    /** The group "users", which on some distributions contains all login users. */
+    private static final int USERS_GROUP = 100;
 
     static final Trust OF_THIS_PROCESS = ofThisProcess();
 
@@ -76,6 +76,6 @@ record Trust(int self, Set<Integer> users, Set<Integer> groups) {
     }
 
     boolean hasGroup(int group) {
-        return groups.contains(group) || group < FIRST_OF_PEOPLE && group != EVERYBODY;
+        return groups.contains(group) || group < FIRST_LOGIN_GROUP && group != USERS_GROUP;
     }
 }

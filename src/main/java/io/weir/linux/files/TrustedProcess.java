@@ -4,12 +4,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Tells processes that Weir believes from those that only have the right name or place. */
+/** Checks a process's owner, because any user can run a process with a trusted name. */
 public final class TrustedProcess {
 
     private TrustedProcess() {}
 
-    /** Whether root, this user or the service's user runs a process. False if it has ended. */
+    /** Whether root, this user or the service's user runs the process. False if it has exited. */
     public static boolean is(long pid) {
         try {
             int user = Trust.id(Files.readAllLines(Path.of("/proc", Long.toString(pid), "status")), "Uid:");

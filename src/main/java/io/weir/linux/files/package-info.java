@@ -1,6 +1,5 @@
 /**
- * What Weir writes on this host, and what it believes of it. Weir usually runs as root, so no other user may lead it to
- * another file by a link or directory of theirs, keep it from starting by a lock, or have it act on what they wrote. Uses
- * nothing but {@code java.base}.
+ * Safe access to the files that Weir writes and trusts. Weir usually runs as root, so no other user may redirect it to
+ * another file, block its start with a lock, or make it act on forged content. Uses no other package of Weir.
  */
 package io.weir.linux.files;

@@ -7,7 +7,7 @@ import io.weir.linux.Libc;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The routes to single addresses that one owner has set and that lead nowhere, in the network namespace of the calling thread. */
+/** Manages one owner's blackhole host routes, in the calling thread's network namespace. */
 public final class BlackholeRoutes {
 
     private static final int RTM_NEWROUTE = 24;
@@ -17,17 +17,17 @@ public final class BlackholeRoutes {
     private static final int RTA_PRIORITY = 6;
     private static final int NLM_F_EXCL = 0x200;
 
-    /** Names the maker of a route. No routing daemon has this number (/etc/iproute2/rt_protos). */
+    /** The routing protocol id of these routes. No routing daemon uses it (/etc/iproute2/rt_protos). */
     private static final int PROTOCOL = 87;
 
     private final int metric;
 
-    /** @param metric tells these routes from those of other owners; not 0 */
+    /** @param metric the route metric that identifies the owner; not 0 */
     public BlackholeRoutes(int metric) {
         this.metric = metric;
     }
 
-    /** In all tables. */
+    /** Returns the owner's routes in all tables. */
     public List<KernelRoutes.Route> all() {
         List<KernelRoutes.Route> found = new ArrayList<>();
         KernelRoutes.forEach(route -> {
@@ -38,7 +38,7 @@ public final class BlackholeRoutes {
         return found;
     }
 
-    /** A route that is there already stays as it is, so nobody is told of a change. */
+    /** Leaves an existing route unchanged, so that the kernel sends no change event. */
     public void add(int table, byte[] address) {
         change("adding a route", RTM_NEWROUTE, NetlinkMessage.NLM_F_CREATE | NLM_F_EXCL, table, address, Errno.EEXIST);
     }

@@ -35,11 +35,11 @@ public final class KernelRoutes {
     /**
      * A route.
      *
-     * @param destination the prefix: 4 or 16 bytes, network order
-     * @param priority its metric; the lowest one of a prefix applies
-     * @param isLocal whether it leads to an address of this host
-     * @param hops empty unless it forwards
-     * @param protocol names its maker
+     * @param destination the prefix: 4 or 16 bytes in network order
+     * @param priority the metric; the lowest one for a prefix applies
+     * @param isLocal whether the destination is an address of this host
+     * @param hops the next hops; empty unless it is a unicast route
+     * @param protocol the id of the route's creator (RTPROT_*)
      */
     public record Route(
             int table,
@@ -53,7 +53,7 @@ public final class KernelRoutes {
     /** @param gateway 4 or 16 bytes; empty if the destination is on this link */
     public record Hop(int interfaceIndex, byte[] gateway) {}
 
-    /** Reads one route after another, because a router can have a million. */
+    /** Streams the routes, because a router can have a million. */
     public static void forEach(Consumer<Route> reader) {
         try (NetlinkSocket socket = NetlinkSocket.route()) {
             socket.forEach("routes", RTM_GETROUTE, new byte[ROUTE], message -> {

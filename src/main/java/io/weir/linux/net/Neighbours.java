@@ -8,10 +8,11 @@ import java.util.List;
 import java.util.OptionalInt;
 
 /**
- * The kernel's neighbour tables (ARP and neighbour discovery), in the network namespace of the thread that opened this.
+ * The kernel's neighbour tables (ARP and neighbour discovery), in the network namespace of the thread that created this
+ * object.
  *
- * <p>The kernel keeps a managed neighbour's MAC address known by itself: it asks when the address is unknown, and asks
- * again when it has not been confirmed for a while, without any packet that needs it (NTF_EXT_MANAGED, Linux 5.16).
+ * <p>The kernel keeps a managed neighbour's MAC address resolved by itself, even without traffic (NTF_EXT_MANAGED,
+ * Linux 5.16).
  */
 public final class Neighbours implements AutoCloseable {
 
@@ -40,7 +41,7 @@ public final class Neighbours implements AutoCloseable {
     private static final int NUD_NOARP = 0x40;
     private static final int NUD_PERMANENT = 0x80;
 
-    /** The kernel tells ages in this unit on all architectures (USER_HZ). */
+    /** The unit in which the kernel reports ages, on all architectures (USER_HZ). */
     private static final int TICKS_A_SECOND = 100;
 
     private final NetlinkSocket socket = NetlinkSocket.route();
@@ -48,14 +49,14 @@ public final class Neighbours implements AutoCloseable {
     /**
      * An entry of the tables.
      *
-     * @param address 4 or 16 bytes, network order
+     * @param address 4 or 16 bytes in network order
      * @param mac the MAC address; empty while it is unknown
-     * @param protocol who made the entry, as RTPROT_*; 0 if unknown
-     * @param isManaged whether the kernel keeps its MAC address known by itself
-     * @param isFixed whether the kernel never asks for its MAC address: somebody has set it, or the link has none
-     * @param isLearned whether a program keeps it
-     * @param isUnresolved whether the kernel has asked for its MAC address, and has got none
-     * @param confirmed how many seconds ago its MAC address was confirmed; empty if the kernel is not sure of it now
+     * @param protocol the entry's creator (RTPROT_*); 0 if unknown
+     * @param isManaged whether the kernel keeps the entry resolved by itself
+     * @param isFixed whether the kernel never resolves the entry, because it is permanent or the link has no ARP
+     * @param isLearned whether a program maintains the entry (NTF_EXT_LEARNED)
+     * @param isUnresolved whether resolution is incomplete or has failed
+     * @param confirmed seconds since the MAC address was confirmed; empty unless the entry is reachable
      */
     public record Entry(
             int interfaceIndex,
@@ -68,7 +69,6 @@ public final class Neighbours implements AutoCloseable {
             boolean isUnresolved,
             OptionalInt confirmed) {}
 
-    /** All entries. */
     public List<Entry> all() {
         return socket.list("neighbours", RTM_GETNEIGH, new byte[HEADER]).stream()
                 .map(Neighbours::entry)
@@ -76,7 +76,7 @@ public final class Neighbours implements AutoCloseable {
                 .toList();
     }
 
-    /** Whether the kernel has asked for a neighbour's MAC address, and has got none. */
+    /** Whether the resolution of a neighbour's MAC address is incomplete or has failed. */
     public boolean isUnresolved(byte[] address) {
         return all().stream().anyMatch(entry -> entry.isUnresolved() && Arrays.equals(entry.address(), address));
     }
@@ -99,7 +99,7 @@ public final class Neighbours implements AutoCloseable {
                         : OptionalInt.empty());
     }
 
-    /** Has the kernel treat a neighbour as if a packet were sent to it. That would undo a fixed, managed or learned entry. */
+    /** Triggers resolution, as a packet to the neighbour would. This resets a fixed, managed or learned entry. */
     public void use(int interfaceIndex, byte[] address) {
         socket.change(
                 "asking a neighbour",
@@ -109,10 +109,10 @@ public final class Neighbours implements AutoCloseable {
     }
 
     /**
-     * Makes a neighbour managed, and asks for its MAC address if that is unknown. Without NTF_EXT_LEARNED, a full table
-     * would lose it. A kernel before 5.16 only asks.
+     * Makes a neighbour managed, and resolves its MAC address if necessary. NTF_EXT_LEARNED keeps a full table from
+     * evicting the entry. Kernels before 5.16 resolve it only once.
      *
-     * @param protocol to mark the entry with
+     * @param protocol the id to mark the entry with
      */
     public void manage(int interfaceIndex, byte[] address, int protocol) {
         NetlinkBody entry = entry(interfaceIndex, address, 0, NTF_USE | NTF_EXT_LEARNED, protocol)
@@ -125,15 +125,15 @@ public final class Neighbours implements AutoCloseable {
     }
 
     /**
-     * Asks a managed neighbour whether it still has its MAC address. Until it answers, the address stays in use. The
-     * kernel itself asks again after 15 to 45 seconds.
+     * Probes a managed neighbour's MAC address now, instead of after the kernel's 15 to 45 seconds. The address stays
+     * in use during the probe.
      */
     public void confirm(int interfaceIndex, byte[] address, int protocol) {
         socket.change("asking a neighbour", RTM_NEWNEIGH, 0, entry(interfaceIndex, address, NUD_PROBE, 0, protocol));
-        manage(interfaceIndex, address, protocol); // the state can only be set without the flag
+        manage(interfaceIndex, address, protocol); // setting the state has cleared the managed flag
     }
 
-    /** Leaves a managed neighbour to the kernel's usual ways: it ages, and is forgotten when nobody needs it. */
+    /** Turns a managed neighbour into a normal entry, which ages and expires when it is unused. */
     public void release(int interfaceIndex, byte[] address, int protocol) {
         try {
             socket.change(
@@ -142,12 +142,12 @@ public final class Neighbours implements AutoCloseable {
             if (unresolved.errno() != Errno.EINVAL) {
                 throw unresolved;
             }
-            // Without a MAC address there is nothing to age.
+            // An entry without a MAC address cannot become stale, so remove it.
             socket.change("removing a neighbour", RTM_DELNEIGH, 0, entry(interfaceIndex, address, 0, 0, protocol));
         }
     }
 
-    /** struct ndmsg with what names the entry. */
+    /** Builds a struct ndmsg with the attributes that identify the entry. */
     private static NetlinkBody entry(int interfaceIndex, byte[] address, int state, int flags, int protocol) {
         return new NetlinkBody()
                 .numbers(Libc.family(address), interfaceIndex, state | flags << 16)

@@ -4,7 +4,10 @@ import io.weir.linux.Errno;
 import io.weir.linux.KernelException;
 import java.util.List;
 
-/** The base chains of nftables, which iptables makes too, in the network namespace of the calling thread (NFT_MSG_GETCHAIN). */
+/**
+ * Lists the nftables base chains, including those of iptables, in the calling thread's network namespace
+ * (NFT_MSG_GETCHAIN).
+ */
 public final class NetfilterChains {
 
     /** NFNL_SUBSYS_NFTABLES in the upper byte. */

@@ -14,8 +14,8 @@ final class NetlinkBody {
     private final ByteBuffer buffer = ByteBuffer.allocate(ROOM).order(ByteOrder.nativeOrder());
 
     /**
-     * The members of a struct, four bytes at a time. Smaller ones are shifted together in the order of a little-endian host: the
-     * data path runs on no other.
+     * Appends a struct as 4-byte words. Callers pack smaller members in little-endian order, the only one that the data
+     * path supports.
      */
     NetlinkBody numbers(int... values) {
         for (int value : values) {
@@ -32,7 +32,7 @@ final class NetlinkBody {
         return put(type, (value + "\0").getBytes(StandardCharsets.UTF_8));
     }
 
-    /** An attribute that consists of others, or of a struct. */
+    /** Appends an attribute that contains nested attributes or a struct. */
     NetlinkBody put(int type, NetlinkBody inner) {
         return put(type, inner.bytes());
     }

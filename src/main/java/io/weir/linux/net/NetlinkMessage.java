@@ -27,13 +27,13 @@ public record NetlinkMessage(int type, ByteBuffer body) {
     static final short NLM_F_ACK = 4;
     static final short NLM_F_DUMP = 0x300;
 
-    /** For changes: an existing object gets the values of this one. */
+    /** Replaces an existing object. */
     static final int NLM_F_REPLACE = 0x100;
 
-    /** For changes: an object that does not exist is created. */
+    /** Creates the object if it does not exist. */
     static final int NLM_F_CREATE = 0x400;
 
-    /** The bits of an attribute's type. The other bits tell that it is nested or in network byte order. */
+    /** The bits of an attribute's type. The other bits are flags for nesting and byte order. */
     private static final int TYPE_MASK = 0x3fff;
 
     /** The messages in a datagram. */

@@ -47,7 +47,7 @@ public final class NetlinkSocket implements AutoCloseable {
         return new NetlinkSocket(NETLINK_NETFILTER);
     }
 
-    /** For message families that are found by their name (NETLINK_GENERIC). */
+    /** For generic netlink families, which are looked up by name (NETLINK_GENERIC). */
     static NetlinkSocket generic() {
         return new NetlinkSocket(NETLINK_GENERIC);
     }
@@ -72,9 +72,9 @@ public final class NetlinkSocket implements AutoCloseable {
     /**
      * Requests a list.
      *
-     * @param what name of the requested objects for the error message, as in "interfaces"
-     * @param type of the message
-     * @param body the bytes after its header
+     * @param what the requested objects for the error message, as in "interfaces"
+     * @param type the message type
+     * @param body the bytes after the header
      * @throws KernelException if the kernel refuses
      */
     public List<NetlinkMessage> list(String what, int type, byte[] body) {
@@ -83,7 +83,7 @@ public final class NetlinkSocket implements AutoCloseable {
         return all;
     }
 
-    /** Requests a list that may be too large to be kept as a whole. The parameters are those of {@link #list}. */
+    /** Like {@link #list}, but streams a list that may be too large to keep in memory. */
     void forEach(String what, int type, byte[] body, Consumer<NetlinkMessage> reader) {
         String operation = "asking for " + what;
         List<NetlinkMessage> part = request(what, NetlinkMessage.request(type, NetlinkMessage.NLM_F_DUMP, body));

@@ -93,12 +93,12 @@ public final class NetworkInterfaces {
                 .map(info -> info.asSlice(4, 32).getString(0));
     }
 
-    /** Whether the network card removes VLAN tags from received frames, so that XDP programs do not see them. */
+    /** Whether the NIC strips VLAN tags from received frames, so that XDP programs do not see them. */
     public static boolean takesTagsOff(String name) {
         return (offloads(name) & ETH_FLAG_RXVLAN) != 0;
     }
 
-    /** Whether the network card merges received segments in a way that cannot be undone (LRO). */
+    /** Whether the NIC merges received segments irreversibly (LRO). */
     public static boolean mergesSegments(String name) {
         return (offloads(name) & ETH_FLAG_LRO) != 0;
     }

@@ -7,16 +7,16 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The properties of a network interface, in the network namespace of the calling thread (RTM_GETLINK).
+ * The properties of a network interface, in the calling thread's network namespace (RTM_GETLINK).
  *
- * @param kind of a virtual device, as in {@code ip link add type}: "vlan", "bond"
- * @param mac six bytes in the order of a frame, the first one lowest; 0 if there is none
- * @param mtu largest IP packet that it sends, in bytes
- * @param lower the interface below it, as of a VLAN; 0 if there is none in this namespace
- * @param master the bond or bridge that it belongs to; 0 if there is none
- * @param isUp whether it is switched on and has a carrier
- * @param isStandby whether it is the inactive member of a bond
- * @param bus of its network card, "pci" or "virtio"; empty without a card
+ * @param kind the type of a virtual device, such as "vlan" or "bond"
+ * @param mac the MAC address, with its first byte lowest; 0 if there is none
+ * @param mtu the largest IP packet that the interface sends, in bytes
+ * @param lower the index of the parent interface, as of a VLAN; 0 if there is none in this namespace
+ * @param master the index of its bond or bridge; 0 if there is none
+ * @param isUp whether the interface is up and has a carrier
+ * @param isStandby whether it is an inactive member of a bond
+ * @param bus the NIC's bus, such as "pci" or "virtio"; empty for a virtual device
  */
 public record NetworkLink(
         int index,
@@ -55,7 +55,6 @@ public record NetworkLink(
 
     private static final int RTEXT_FILTER_SKIP_STATS = 8;
 
-    /** All interfaces. */
     public static List<NetworkLink> all() {
         byte[] body = new NetlinkBody()
                 .numbers(0, 0, 0, 0)
@@ -102,12 +101,12 @@ public record NetworkLink(
         return mac;
     }
 
-    /** Whether its packets arrive by the other interface, as those of a VLAN, a macvlan, a bridge or a bond do. */
+    /** Whether this interface is stacked directly on the other, as a VLAN, macvlan, bridge or bond is. */
     public boolean standsOn(NetworkLink other) {
         return lower == other.index || other.master == index;
     }
 
-    /** Those of some interfaces that are on top of this one, the uppermost last. */
+    /** Selects the interfaces that are stacked on this one, directly or indirectly. The uppermost comes last. */
     public Set<NetworkLink> above(Collection<NetworkLink> all) {
         Set<NetworkLink> above = new LinkedHashSet<>();
         addAbove(all, above);

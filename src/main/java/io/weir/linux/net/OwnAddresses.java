@@ -18,8 +18,8 @@ public final class OwnAddresses {
     /**
      * An address of this host.
      *
-     * @param address 4 or 16 bytes, network order
-     * @param prefixLength of the network on its link
+     * @param address 4 or 16 bytes in network order
+     * @param prefixLength the prefix length of its network
      */
     public record Held(int interfaceIndex, byte[] address, int prefixLength) {}
 

@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Copies of certain packets that arrive for this host's MAC addresses, before TC, the firewall and routing see them (packet(7)). A
- * packet is seen once on each interface that it passes, such as a card and its VLAN. Needs CAP_NET_RAW.
+ * Captures selected packets that arrive for this host's MAC addresses, before TC, the firewall and routing (packet(7)).
+ * A packet is captured once on each interface that it passes, such as a NIC and its VLAN. Needs CAP_NET_RAW.
  */
 public final class PacketTap implements AutoCloseable {
 
@@ -29,7 +29,7 @@ public final class PacketTap implements AutoCloseable {
     private static final short POLLIN = 1;
     private static final int PACKET_HOST = 0;
 
-    /** Of struct sockaddr_ll. */
+    /** The size of struct sockaddr_ll. */
     private static final int ADDRESS_BYTES = 20;
 
     private static final int HEAD_BYTES = 128;
@@ -46,7 +46,7 @@ public final class PacketTap implements AutoCloseable {
     private static final NativeFunction RECEIVE =
             NativeFunction.libc("recvfrom", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT, ADDRESS, ADDRESS);
 
-    /** Without a protocol it gets nothing until it is bound, and by then it has its filter. */
+    /** With protocol 0, the socket receives nothing until it is bound, and by then the filter is attached. */
     private final Descriptor socket = Libc.socket("opening a packet socket", AF_PACKET, Libc.SOCK_DGRAM_CLOEXEC, 0);
 
     /** @param head the packet's first bytes, from its IP header on */
@@ -54,7 +54,7 @@ public final class PacketTap implements AutoCloseable {
 
     private record Instruction(short code, int skippedIfFalse, int operand) {}
 
-    /** Takes the packets that have these four bytes at this distance from the start of their IP header. */
+    /** Captures the packets that contain {@code word} at {@code offset} bytes from the start of the IP header. */
     public PacketTap(int offset, int word) {
         try (Arena arena = Arena.ofConfined()) {
             filter(
@@ -102,12 +102,12 @@ public final class PacketTap implements AutoCloseable {
         Libc.send("sending a frame", socket, content, 0, to.array());
     }
 
-    /** Empty if none arrives in this time, or a signal ends the wait. */
-    public Optional<Arrival> next(Duration patience) {
+    /** Returns the next packet; empty after the timeout, or if a signal interrupts the wait. */
+    public Optional<Arrival> next(Duration timeout) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment wanted = arena.allocateFrom(JAVA_INT, socket.number(), 0); // struct pollfd
             wanted.set(JAVA_SHORT, 4, POLLIN);
-            if (POLL.callErrno(wanted, 1L, Math.clamp(patience.toMillis(), 0, Integer.MAX_VALUE)) <= 0) {
+            if (POLL.callErrno(wanted, 1L, Math.clamp(timeout.toMillis(), 0, Integer.MAX_VALUE)) <= 0) {
                 return Optional.empty();
             }
             MemorySegment head = arena.allocate(HEAD_BYTES);

@@ -5,11 +5,11 @@ import io.weir.linux.KernelException;
 import java.util.Optional;
 
 /**
- * Two virtual interfaces that are joined like the ends of a cable (veth). Packets that are sent by the first one wait in its queue,
- * which lets a limited number a second through (TBF), and arrive at the second one. The kernel keeps both until they are removed.
+ * A veth pair with a rate limit. Packets sent on one end wait in a token bucket queue (TBF), and arrive at the other
+ * end. The pair exists until it is removed.
  *
- * @param first its number
- * @param second its number
+ * @param first the index of the sending interface, which has the queue
+ * @param second the index of the receiving interface
  */
 public record RateLimitedVeth(int first, int second) {
 
@@ -36,9 +36,9 @@ public record RateLimitedVeth(int first, int second) {
     private static final int TCA_TBF_BURST = 6;
     private static final int LINKLAYER_ETHERNET = 1;
 
-    private static final int LARGEST = 65_535;
+    private static final int MAX_MTU = 65_535;
 
-    /** Bytes that each packet counts for beside its own, so that small ones are hardly faster than large ones. */
+    /** Bytes added to each packet's size, so that the limit is nearly the same packet rate for all sizes. */
     private static final int OVERHEAD = 60_000;
 
     private static final int USUAL_PACKET = 1_500;
@@ -51,11 +51,10 @@ public record RateLimitedVeth(int first, int second) {
     }
 
     /**
-     * Creates a pair without addresses, or takes the one with these names, whatever was left undone or changed there. Switches it
-     * on.
+     * Creates a pair without addresses, or repairs an existing pair with these names, and brings it up.
      *
-     * @param perSecond packets that pass in a second
-     * @param room bytes that may wait in the queue
+     * @param perSecond the rate limit in packets per second
+     * @param room the queue's size in bytes
      * @throws KernelException if the kernel refuses, for example because it lacks veth or TBF
      */
     public static RateLimitedVeth open(String first, String second, int perSecond, int room) {
@@ -65,9 +64,9 @@ public record RateLimitedVeth(int first, int second) {
         try {
             RateLimitedVeth pair = find(first, second)
                     .orElseThrow(() -> new KernelException("finding the interfaces " + first + " and " + second, 0));
-            slowDown(pair.first, perSecond, room);
-            switchOn(pair.second);
-            switchOn(pair.first);
+            limitRate(pair.first, perSecond, room);
+            bringUp(pair.second);
+            bringUp(pair.first);
             return pair;
         } catch (RuntimeException failed) {
             remove(first);
@@ -75,17 +74,17 @@ public record RateLimitedVeth(int first, int second) {
         }
     }
 
-    /** Creates a pair that is switched off, and has no queue. */
+    /** Creates a pair that is down and has no queue. */
     public static void create(String first, String second) {
         NetlinkBody peer =
-                new NetlinkBody().numbers(0, 0, 0, 0).put(IFLA_IFNAME, second).put(IFLA_MTU, LARGEST);
+                new NetlinkBody().numbers(0, 0, 0, 0).put(IFLA_IFNAME, second).put(IFLA_MTU, MAX_MTU);
         change(
                 "creating the interfaces " + first + " and " + second,
                 RTM_NEWLINK,
                 new NetlinkBody()
                         .numbers(0, 0, 0, 0)
                         .put(IFLA_IFNAME, first)
-                        .put(IFLA_MTU, LARGEST)
+                        .put(IFLA_MTU, MAX_MTU)
                         .put(
                                 IFLA_LINKINFO,
                                 new NetlinkBody()
@@ -103,7 +102,7 @@ public record RateLimitedVeth(int first, int second) {
         }
     }
 
-    private static void switchOn(int index) {
+    private static void bringUp(int index) {
         try {
             // Otherwise the interface would get a link-local address, and send router solicitations.
             byte[] mode = {NO_ADDRESS};
@@ -127,7 +126,7 @@ public record RateLimitedVeth(int first, int second) {
                 new NetlinkBody().numbers(0, index, IFF_UP, IFF_UP));
     }
 
-    private static void slowDown(int index, int perSecond, int room) {
+    private static void limitRate(int index, int perSecond, int room) {
         int rate = Math.multiplyExact(USUAL_PACKET + OVERHEAD, perSecond);
         // struct tc_tbf_qopt: two of struct tc_ratespec, then limit, buffer and mtu
         NetlinkBody queue = new NetlinkBody()
@@ -143,7 +142,7 @@ public record RateLimitedVeth(int first, int second) {
                         .put(TCA_KIND, "tbf")
                         .put(
                                 TCA_OPTIONS,
-                                new NetlinkBody().put(TCA_TBF_PARMS, queue).put(TCA_TBF_BURST, 2 * LARGEST)));
+                                new NetlinkBody().put(TCA_TBF_PARMS, queue).put(TCA_TBF_BURST, 2 * MAX_MTU)));
     }
 
     private static void change(String what, int type, NetlinkBody body) {

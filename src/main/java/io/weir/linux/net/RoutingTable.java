@@ -39,10 +39,10 @@ public final class RoutingTable implements AutoCloseable {
     }
 
     /**
-     * The address of this host that its own packets to an address would have. Both have 4 or 16 bytes, in network order.
+     * The source address that this host would use for a destination. Both have 4 or 16 bytes in network order.
      *
-     * @param interfaceIndex the zone of a link-local address; else 0
-     * @return empty as for {@link #interfaceTo}
+     * @param interfaceIndex the zone of a link-local address; otherwise 0
+     * @return empty in the same cases as {@link #interfaceTo}
      */
     public Optional<byte[]> sourceTo(byte[] address, int interfaceIndex) {
         return routes(address, interfaceIndex, RTN_UNICAST)

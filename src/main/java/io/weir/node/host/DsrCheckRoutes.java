@@ -13,7 +13,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** Tells the data path of the health checks of direct server return. */
+/** Registers the health checks of direct server return targets with the data path. */
 public record DsrCheckRoutes(CheckTable table) {
 
     public void put(int ownPort, Endpoint target, Listen listen, DirectReturn directReturn) throws IOException {
@@ -29,7 +29,10 @@ public record DsrCheckRoutes(CheckTable table) {
         }
     }
 
-    /** An address beside the VIP, where answers pass the data path. Other VIPs are single addresses, so one with a network goes first. */
+    /**
+     * Chooses a source address on the listener's interfaces, where replies pass the data path. Prefers a shorter
+     * prefix, because a /32 or /128 is probably another VIP.
+     */
     private static IpAddress client(Listen listen, IpAddress vip) throws IOException {
         List<String> interfaces = listen.interfacesAmong(HostListeners.networks());
         return HostAddresses.held().stream()

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 public final class EndpointProbes {
     private static final Logger LOG = LoggerFactory.getLogger(EndpointProbes.class);
 
-    /** The data path repeats a request that finds this queue full. */
+    /** If the queue is full, the data path repeats its request later. */
     private static final int CAPACITY = 65_536;
 
     private boolean hasWarned;

@@ -17,15 +17,15 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Finds targets whose every port clients reach past the listeners, because Weir has this host forward: the data path needs that on its
- * interfaces. Says only what is certain, or names its doubt.
+ * Finds targets that clients can reach on every port, bypassing the listeners, because Weir enables IP forwarding for
+ * its data path. Reports only certain cases, or states the doubt in the warning.
  */
 public final class ExposedTargets {
 
     private static final String LOOPBACK = "lo";
-    private static final int MOST = 3;
+    private static final int MAX_LISTED = 3;
 
-    /** The tables of the former iptables in this network namespace. nftables does not know their rules. */
+    /** The lists of legacy iptables tables in this network namespace. nftables cannot see their rules. */
     private static final List<Path> LEGACY = List.of(
             Path.of("/proc/thread-self/net/ip_tables_names"), Path.of("/proc/thread-self/net/ip6_tables_names"));
 
@@ -35,8 +35,8 @@ public final class ExposedTargets {
 
     /**
      * @param passes whether the firewall lets a packet through
-     * @param proviso what the warning says if that is not certain
-     * @param interfaces whether this host has an interface
+     * @param proviso the warning's prefix if the firewall's effect is uncertain
+     * @param interfaces whether this host has an interface of that name
      */
     ExposedTargets(Predicate<FirewallPacket> passes, String proviso, Predicate<String> interfaces) {
         this.passes = passes;
@@ -45,9 +45,9 @@ public final class ExposedTargets {
     }
 
     /**
-     * In the calling thread's network namespace.
+     * Creates the check for the calling thread's network namespace.
      *
-     * @param firewall empty if nft has not told the rules
+     * @param firewall the rules; empty if nft could not list them
      */
     static ExposedTargets behind(Optional<Firewall> firewall) {
         Predicate<String> interfaces = name -> NetworkInterfaces.index(name).isPresent();
@@ -58,7 +58,9 @@ public final class ExposedTargets {
                 .orElseGet(() -> withoutNft(interfaces));
     }
 
-    /** The kernel tells the policy of each chain and whether it has rules. On most hosts without nft there is no chain. */
+    /**
+     * Without nft, netlink still reports each chain's policy and whether it has rules. Most such hosts have no chains.
+     */
     private static ExposedTargets withoutNft(Predicate<String> interfaces) {
         try {
             List<NetfilterChains.Chain> chains = NetfilterChains.ofForwardedPackets();
@@ -82,9 +84,9 @@ public final class ExposedTargets {
     }
 
     /**
-     * A warning if there are such targets.
+     * Returns a warning if any target is exposed.
      *
-     * @param paths the interface that leads to each target; none for those on this host
+     * @param paths the interface that leads to each target that is on another host
      */
     public Optional<String> of(List<Service> services, Map<Endpoint, String> paths) {
         Set<String> from = new TreeSet<>();
@@ -102,7 +104,7 @@ public final class ExposedTargets {
         return exposed.isEmpty() ? Optional.empty() : Optional.of(warning(from, List.copyOf(exposed)));
     }
 
-    /** A target behind the clients' own interface can be reached without this host. Nobody forwards link-local addresses. */
+    /** Targets on the clients' own link are reachable anyway, and link-local addresses are never forwarded. */
     private boolean isExposed(String from, Endpoint target, Map<Endpoint, String> paths) {
         String to = paths.get(target);
         return to != null
@@ -116,8 +118,9 @@ public final class ExposedTargets {
 
     private String warning(Set<String> from, List<IpAddress> exposed) {
         String targets = String.join(
-                ", ", exposed.stream().limit(MOST).map(IpAddress::toString).toList());
-        int more = exposed.size() - MOST;
+                ", ",
+                exposed.stream().limit(MAX_LISTED).map(IpAddress::toString).toList());
+        int more = exposed.size() - MAX_LISTED;
         return proviso + "hosts on " + String.join(", ", from) + " reach every port of " + targets
                 + (more > 0 ? " and " + more + " more" : "")
                 + " past the listeners, because Weir has this host forward: set :protect-targets true, or use the firewall rules in"

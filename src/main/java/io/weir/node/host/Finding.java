@@ -3,17 +3,17 @@ package io.weir.node.host;
 import java.util.List;
 
 /**
- * What {@code weir doctor} has found.
+ * The result of one check of the host or the configuration, as {@code weir doctor} prints it.
  *
- * @param text one line; of a problem also what to do
+ * @param text one line, which includes advice unless the level is GOOD
  */
 public record Finding(Level level, String text) {
 
-    /** The most important first. */
+    /** In order of decreasing severity. */
     public enum Level {
         /** Stops traffic. */
         PROBLEM("✗"),
-        /** May stop traffic, or let in what should not. */
+        /** May stop traffic, or admit unwanted traffic. */
         WARNING("!"),
         GOOD("✓");
 

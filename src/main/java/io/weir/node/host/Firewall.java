@@ -15,19 +15,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The packet filter of this host: the rules of nftables, which iptables writes, too. Says only what is certain: where a packet is
- * said to be dropped, a rule that may accept it counts as one that does, and the other way round.
+ * This host's nftables rules, including those that iptables created. Results are conservative: a packet counts as
+ * dropped only if no rule could accept it, and as accepted only if no rule could drop it.
  */
 final class Firewall {
 
     private static final List<String> COMMAND = List.of("nft", "--json", "--terse", "list", "ruleset");
-    private static final int PATIENCE_SECONDS = 5;
+    private static final int TIMEOUT_SECONDS = 5;
 
-    /** Where a packet from one interface to another may be stopped. */
-    private static final Set<String> WAY_THROUGH = Set.of("ingress", "prerouting", "forward", "postrouting", "egress");
+    /** The hooks that a forwarded packet passes. */
+    private static final Set<String> FORWARD_HOOKS =
+            Set.of("ingress", "prerouting", "forward", "postrouting", "egress");
 
-    /** Some 5,000 rules. Read, they take ten times as much of the heap. */
-    private static final int MOST_BYTES = 2 << 20;
+    /** About 5,000 rules. Parsed, they need ten times this much heap. */
+    private static final int MAX_BYTES = 2 << 20;
 
     private final List<JsonNode> hooked = new ArrayList<>();
     private final Map<String, List<JsonNode>> rules = new HashMap<>();
@@ -55,8 +56,8 @@ final class Firewall {
     }
 
     /**
-     * The rules in the network namespace of this process. Empty if they cannot be read: nft or a right is missing, or there are too
-     * many.
+     * Reads the rules of this process's network namespace. Empty if nft or a permission is missing, or if there are too
+     * many rules.
      */
     static Optional<Firewall> ofThisHost() {
         try {
@@ -64,11 +65,10 @@ final class Firewall {
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start();
             nft.getOutputStream().close();
-            CompletableFuture.delayedExecutor(PATIENCE_SECONDS, TimeUnit.SECONDS)
-                    .execute(nft::destroyForcibly);
+            CompletableFuture.delayedExecutor(TIMEOUT_SECONDS, TimeUnit.SECONDS).execute(nft::destroyForcibly);
             try {
-                byte[] output = nft.getInputStream().readNBytes(MOST_BYTES);
-                return output.length < MOST_BYTES && nft.waitFor() == 0 ? Optional.of(parse(output)) : Optional.empty();
+                byte[] output = nft.getInputStream().readNBytes(MAX_BYTES);
+                return output.length < MAX_BYTES && nft.waitFor() == 0 ? Optional.of(parse(output)) : Optional.empty();
             } finally {
                 nft.destroy();
             }
@@ -85,7 +85,7 @@ final class Firewall {
         return new Firewall(new ObjectMapper().readTree(json));
     }
 
-    /** Such a table does nothing. Some versions of nft write another word for this flag. */
+    /** A dormant table has no effect. Some versions of nft misname the flag, so any unknown flag counts. */
     private static boolean mayBeDormant(JsonNode table) {
         return !table.path("flags").toString().matches("(owner|persist|[\\[\\]\", ])*");
     }
@@ -94,18 +94,18 @@ final class Firewall {
     Optional<String> dropping(FirewallPacket packet) {
         return hooked.stream()
                 .filter(chain -> chain.path("hook").asText().equals(packet.hook()) && concerns(chain, packet))
-                .filter(chain -> judge(chain, packet, Outcome.DROPPED) == Outcome.DROPPED)
+                .filter(chain -> evaluate(chain, packet, Outcome.DROPPED) == Outcome.DROPPED)
                 .map(chain -> key(chain, chain.path("name").asText()))
                 .findFirst();
     }
 
-    /** Whether all chains on the way of a forwarded packet certainly let it through. */
+    /** Whether every chain on a forwarded packet's path certainly accepts it. */
     boolean passes(FirewallPacket packet) {
         return hooked.stream()
-                .filter(chain -> WAY_THROUGH.contains(chain.path("hook").asText())
+                .filter(chain -> FORWARD_HOOKS.contains(chain.path("hook").asText())
                         && (concerns(chain, packet)
                                 || chain.path("family").asText().equals("netdev")))
-                .allMatch(chain -> judge(chain, packet, Outcome.ACCEPTED) == Outcome.ACCEPTED);
+                .allMatch(chain -> evaluate(chain, packet, Outcome.ACCEPTED) == Outcome.ACCEPTED);
     }
 
     private static boolean concerns(JsonNode chain, FirewallPacket packet) {
@@ -113,9 +113,9 @@ final class Firewall {
         return family.equals("inet") || (Set.of("ip", "ip6").contains(family) && packet.has(family));
     }
 
-    /** @param asked the outcome that must be certain */
-    private Outcome judge(JsonNode chain, FirewallPacket packet, Outcome asked) {
-        Outcome outcome = new FirewallWalk(rules, packet, asked)
+    /** @param wanted the outcome to prove */
+    private Outcome evaluate(JsonNode chain, FirewallPacket packet, Outcome wanted) {
+        Outcome outcome = new FirewallWalk(rules, packet, wanted)
                 .through(key(chain, chain.path("name").asText()));
         return outcome != Outcome.ENDED
                 ? outcome

@@ -8,7 +8,7 @@ import java.util.Optional;
 enum FirewallMatch {
     YES,
     NO,
-    /** The expression asks for something that is not known of the packet, or is none of those below. */
+    /** The expression is not supported, or depends on an unknown property of the packet. */
     MAYBE;
 
     private static final int WILDCARD = '*';
@@ -25,27 +25,27 @@ enum FirewallMatch {
         return this == YES ? NO : this == NO ? YES : MAYBE;
     }
 
-    /** A {@code match} statement. */
+    /** Evaluates a {@code match} statement. */
     static FirewallMatch of(JsonNode match, FirewallPacket packet) {
         FirewallMatch equal = equal(match.path("left"), match.path("right"), packet);
         return switch (match.path("op").asText()) {
             case "==", "in" -> equal;
-            // A packet without the header does not match this either.
-            case "!=" -> isForeign(match.path("left"), packet) ? NO : equal.not();
+            // A packet that lacks the header does not match != either.
+            case "!=" -> lacksHeader(match.path("left"), packet) ? NO : equal.not();
             default -> MAYBE;
         };
     }
 
-    /** Whether a value of the packet is the one on the right, or one of them. */
+    /** Whether the packet's value for {@code left} equals {@code right}, or is in that set or range. */
     static FirewallMatch equal(JsonNode left, JsonNode right, FirewallPacket packet) {
-        if (isForeign(left, packet)) {
+        if (lacksHeader(left, packet)) {
             return NO;
         }
         Optional<Object> value = value(left, packet);
         return value.isEmpty() ? MAYBE : equal(value.get(), right);
     }
 
-    private static boolean isForeign(JsonNode left, FirewallPacket packet) {
+    private static boolean lacksHeader(JsonNode left, FirewallPacket packet) {
         return left.has("payload")
                 && !packet.has(left.path("payload").path("protocol").asText());
     }

@@ -4,15 +4,15 @@ import io.weir.model.IpAddress.Family;
 import java.util.Optional;
 
 /**
- * A packet as the kernel's packet filter sees it. What is not known of it matches no rule for certain.
+ * A packet as netfilter sees it. A rule that tests an unknown property may or may not match.
  *
  * @param hook "input" or "forward"
- * @param protocol by its name in nftables
- * @param from the interface it comes in by
- * @param to the interface it leaves by; empty at "input"
- * @param sourcePort empty if it can be any
- * @param destinationPort empty if it can be any
- * @param state of its connection for the kernel: "new" or "invalid"
+ * @param protocol the protocol's name in nftables
+ * @param from the input interface
+ * @param to the output interface; empty for "input"
+ * @param sourcePort the source port; empty if unknown
+ * @param destinationPort the destination port; empty if unknown
+ * @param state the conntrack state: "new" or "invalid"
  */
 record FirewallPacket(
         String hook,
@@ -35,7 +35,7 @@ record FirewallPacket(
                 "forward", family, "tcp", from, Optional.of(to), Optional.empty(), Optional.empty(), "new");
     }
 
-    /** A value that a rule looks at, by nftables' names; empty if it is not known. */
+    /** Returns a property by its name in nftables; empty if it is unknown. */
     Optional<Object> value(String group, String key) {
         return switch (group + " " + key) {
             case "meta iif", "meta iifname" -> Optional.of(from);
@@ -49,7 +49,7 @@ record FirewallPacket(
         };
     }
 
-    /** Whether it has such a header at all. */
+    /** Whether the packet has a header of this protocol. */
     boolean has(String header) {
         return switch (header) {
             case "ip" -> family == Family.V4;

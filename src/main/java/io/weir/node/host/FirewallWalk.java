@@ -6,39 +6,37 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/**
- * The way of a packet through the rules of nftables, asked for one outcome. The answer is that outcome only if it is certain.
- */
+/** Follows a packet through nftables rules to prove one outcome. Returns that outcome only if it is certain. */
 final class FirewallWalk {
 
     private static final int MAX_JUMPS = 32;
 
-    /** Statements that neither decide nor restrict anything. */
+    /** Statements that affect neither matching nor the verdict. */
     private static final Set<String> HARMLESS =
             Set.of("counter", "log", "mangle", "comment", "notrack", "ct helper", "ct timeout");
 
-    /** What becomes of a packet in a chain. */
+    /** The result of a chain. */
     enum Outcome {
         ACCEPTED,
         DROPPED,
-        /** It goes on behind the jump, or gets the policy. */
+        /** The chain ended without a verdict: evaluation continues after the jump, or the policy applies. */
         ENDED,
-        /** A rule that cannot be judged may decide otherwise than asked. */
+        /** A rule that cannot be evaluated may prevent the wanted outcome. */
         UNSURE
     }
 
     private final Map<String, List<JsonNode>> rules;
     private final FirewallPacket packet;
-    private final Outcome asked;
+    private final Outcome wanted;
 
     /**
-     * @param rules by {@link Firewall#key} of their chain
-     * @param asked ACCEPTED or DROPPED
+     * @param rules the rules of each chain, by {@link Firewall#key}
+     * @param wanted the outcome to prove: ACCEPTED or DROPPED
      */
-    FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Outcome asked) {
+    FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Outcome wanted) {
         this.rules = rules;
         this.packet = packet;
-        this.asked = asked;
+        this.wanted = wanted;
     }
 
     Outcome through(String chain) {
@@ -58,7 +56,7 @@ final class FirewallWalk {
         return Outcome.ENDED;
     }
 
-    /** Empty if the packet goes on to the next rule. */
+    /** Empty if evaluation continues with the next rule. */
     private Optional<Outcome> apply(JsonNode rule, int jumps) {
         FirewallMatch matches = FirewallMatch.YES;
         for (JsonNode statement : rule.path("expr")) {
@@ -77,13 +75,13 @@ final class FirewallWalk {
                 return Optional.empty();
             }
         }
-        return endsOtherwise(rule) ? Optional.of(Outcome.UNSURE) : Optional.empty();
+        return mayStopPacket(rule) ? Optional.of(Outcome.UNSURE) : Optional.empty();
     }
 
-    /** Whether a rule without a verdict may still stop the packet, as an extension of iptables or a redirection does. */
-    private boolean endsOtherwise(JsonNode rule) {
+    /** Whether a rule without a verdict may still stop the packet, such as an iptables extension or a redirect. */
+    private boolean mayStopPacket(JsonNode rule) {
         JsonNode last = rule.path("expr").path(rule.path("expr").size() - 1);
-        return asked == Outcome.ACCEPTED
+        return wanted == Outcome.ACCEPTED
                 && !last.has("match")
                 && last.properties().stream().noneMatch(statement -> HARMLESS.contains(statement.getKey()));
     }
@@ -111,8 +109,8 @@ final class FirewallWalk {
     }
 
     /**
-     * Applies a verdict. A rule that may match and decides as asked is passed over: if the packet has that outcome in the end, it
-     * has it either way.
+     * Applies a verdict. Skips a rule that may match and has the wanted outcome: if the later rules also give that
+     * outcome, it does not matter whether this one matched.
      */
     private Optional<Outcome> decided(JsonNode rule, JsonNode verdict, FirewallMatch matches, int jumps) {
         if (matches == FirewallMatch.NO) {
@@ -134,7 +132,7 @@ final class FirewallWalk {
             return Optional.empty();
         }
         if (matches == FirewallMatch.MAYBE) {
-            return outcome == asked ? Optional.empty() : Optional.of(Outcome.UNSURE);
+            return outcome == wanted ? Optional.empty() : Optional.of(Outcome.UNSURE);
         }
         return Optional.of(outcome);
     }

@@ -13,17 +13,17 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Finds where somebody has switched forwarding off. It was switched on when the interface was attached, because without
- * it the data path cannot look up routes.
+ * Finds interfaces on which IP forwarding was disabled. Weir enables it when it attaches an interface, because the data
+ * path cannot look up routes without it.
  *
- * @param sysctls values below /proc/sys/net; empty if absent
- * @param stacked the names of the devices on top of an interface
+ * @param sysctls reads a value below /proc/sys/net; returns an empty string if it does not exist
+ * @param stacked returns the names of the devices on top of an interface
  */
 public record Forwarding(Function<String, String> sysctls, Function<String, List<String>> stacked) {
 
     private static final String ALL_IPV6 = "ipv6/conf/all/forwarding";
 
-    /** That of the calling thread's network namespace, with the interfaces that it has now. */
+    /** Reads the calling thread's network namespace, with its current interfaces. */
     public static Forwarding ofThisHost() {
         List<NetworkLink> links = NetworkLink.all();
         return new Forwarding(
@@ -35,16 +35,16 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
                         .toList());
     }
 
-    /** Whether packets of a family that arrive by an interface cannot be forwarded. */
+    /** Whether forwarding is disabled for an interface and address family. */
     public boolean isOff(String name, Family family) {
         return off(name, family).findAny().isPresent();
     }
 
     /**
-     * One outage for each setting. The node stays ready if it is that of a stacked device, because most packets are
-     * forwarded before they reach one.
+     * Returns one outage for each disabled setting. A stacked device's setting leaves the node ready, because most
+     * packets are forwarded before they reach that device.
      *
-     * @param families of the targets on other hosts
+     * @param families the address families of the targets on other hosts
      */
     public List<Outage> outages(Collection<String> attached, Set<Family> families) {
         Map<String, Boolean> settings = new TreeMap<>();
@@ -65,7 +65,7 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
                 .toList();
     }
 
-    /** The setting to correct. Writing {@code all} of IPv6 also corrects that of each interface. */
+    /** The setting to fix. For IPv6, writing {@code all} also sets every interface. */
     private Stream<String> off(String name, Family family) {
         Stream<String> settings = family == Family.V4
                 ? Stream.of("ipv4/conf/" + name + "/forwarding")

@@ -13,7 +13,7 @@ import java.time.Duration;
  */
 public final class HeapWatch {
 
-    /** A heap with less old objects is never collected. */
+    /** No collection is started while the old generation is smaller than this. */
     private static final long MIN_BYTES = 32L << 20;
 
     /** Bytes in use after the last collection. */

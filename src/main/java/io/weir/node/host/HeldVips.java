@@ -23,10 +23,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The VIPs that this host has by VRRP. Also works while no node runs. Client packets reach this host because of these
- * addresses. The last role that keepalived reported may be out of date, so the addresses on the interfaces decide. If
- * keepalived does not run, and its last reports were STOP or there are none, such an address belongs to the host
- * itself.
+ * Finds the VIPs that VRRP has assigned to this host. Works without a running node.
+ *
+ * <p>The last role that keepalived reported may be stale, so the addresses on the interfaces decide. If keepalived is
+ * not running, and it last reported STOP or nothing, the addresses are taken to be static.
  */
 public final class HeldVips {
 
@@ -38,8 +38,8 @@ public final class HeldVips {
     private HeldVips() {}
 
     /**
-     * The VIPs that the listeners of a pinned data path use. If the listeners do not tell, the VRRP instances with the
-     * role MASTER. Empty if the host has no VIP.
+     * Returns this host's VIPs that a pinned data path listens on. If the listeners' addresses are unknown, names the
+     * VRRP instances in the MASTER role instead. Empty if the host has no VIP.
      */
     public static List<String> under(Path pinPath) {
         Map<String, VipRole> roles = VipWatch.lastKnown(RuntimeFile.ROLES.of(pinPath));
@@ -49,10 +49,10 @@ public final class HeldVips {
     }
 
     /**
-     * @param roles by VRRP instance
-     * @param runs whether keepalived runs
-     * @param listeners the addresses that listeners use; an empty one stands for any address
-     * @param addresses of this host, with their interfaces
+     * @param roles the roles by VRRP instance
+     * @param runs whether keepalived is running
+     * @param listeners the listeners' addresses; an empty value means any address
+     * @param addresses this host's addresses, with their interfaces
      */
     static List<String> of(
             Map<String, VipRole> roles,
@@ -80,7 +80,7 @@ public final class HeldVips {
                         .toList();
     }
 
-    /** Empty if nothing is pinned. The pins of another version do not tell the addresses of their listeners. */
+    /** The listeners' addresses. Empty if nothing is pinned; an empty set if another version's pins cannot be read. */
     private static Optional<Set<Optional<IpAddress>>> listeners(Path pinPath) {
         try {
             return PinnedDataplane.open(pinPath).map(HeldVips::listeners);
@@ -97,15 +97,14 @@ public final class HeldVips {
         }
     }
 
-    /** The addresses in the network namespace of this process, which is also that of the data path. */
     private static Map<IpAddress, String> addresses() {
         return HostAddresses.held().stream()
                 .collect(Collectors.toMap(Held::address, Held::interfaceName, (_, later) -> later));
     }
 
     /**
-     * Whether any program has a socket for VRRP (IP protocol 112) in the network namespace of the calling thread. Unlike
-     * the processes of others, the service's user can see that.
+     * Whether any program has a VRRP socket (IP protocol 112) in the calling thread's network namespace. The service's
+     * user can see sockets, but not other users' processes.
      */
     public static boolean speaksVrrp() {
         return Stream.of("raw", "raw6")
@@ -140,14 +139,16 @@ public final class HeldVips {
         }
     }
 
-    /** The file that a keepalived has read. */
+    /** The configuration file of a keepalived process. */
     public static KeepalivedFile fileOf(ProcessHandle keepalived) {
         Path named = KeepalivedFile.namedBy(
                 keepalived.info().arguments().map(List::of).orElse(List.of()));
         return new KeepalivedFile(Path.of("/proc/" + keepalived.pid() + "/cwd").resolve(named));
     }
 
-    /** The addresses that the running keepalived moves; empty if there is none, or its file is not understood. */
+    /**
+     * The addresses that keepalived moves; empty if it is not running, or if its file does not list them for certain.
+     */
     static Optional<Set<IpAddress>> moving() {
         return keepalived()
                 .map(HeldVips::fileOf)

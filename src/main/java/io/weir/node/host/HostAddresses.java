@@ -18,15 +18,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The addresses of this host at one moment.
+ * A snapshot of this host's addresses.
  *
- * @param all on any interface
- * @param ethernet the interface of each address on a link with neighbours, so not on {@code lo}, a dummy or a tunnel
- * @param networks of those addresses
+ * @param all the addresses of all interfaces
+ * @param ethernet the addresses on Ethernet links, with their interfaces; excludes {@code lo}, dummies and tunnels
+ * @param networks the networks of the Ethernet addresses
  */
 public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet, Set<Cidr> networks) {
 
-    /** Reads those of the calling thread's network namespace. */
+    /** Reads the addresses of the calling thread's network namespace. */
     public static HostAddresses read() {
         Map<Integer, String> names = ethernetLinks();
         HostAddresses host = new HostAddresses(new HashSet<>(), new HashMap<>(), new HashSet<>());
@@ -66,7 +66,7 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
                 .collect(Collectors.toMap(NetworkLink::index, NetworkLink::name, (_, later) -> later));
     }
 
-    /** Whether packets to the address end here. */
+    /** Whether the address is local to this host. */
     public boolean has(IpAddress address) {
         return address.isLoopback() || all.contains(address);
     }
@@ -80,12 +80,12 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
                 .collect(Collectors.toSet());
     }
 
-    /** The interface whose neighbours ask for this address of the host. */
+    /** The Ethernet interface that has this address, and so answers ARP or neighbour discovery for it. */
     public Optional<String> answering(IpAddress address) {
         return Optional.ofNullable(ethernet.get(address));
     }
 
-    /** An interface in whose network the address lies. */
+    /** An interface whose network contains the address. */
     Optional<String> linkOf(IpAddress address) {
         return networks.stream()
                 .filter(network -> network.contains(address))
@@ -94,7 +94,7 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
                 .flatMap(this::answering);
     }
 
-    /** Whether neighbours would ask for the address, because it lies in a network that this host shares with them. */
+    /** Whether the address is in the network of one of this host's Ethernet interfaces. */
     public boolean isOnLink(IpAddress address) {
         return networks.stream().anyMatch(network -> network.contains(address));
     }

@@ -12,11 +12,14 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Listeners as they are on this host at present, for all who examine the host. Each has its interfaces, and at most one VIP. */
+/**
+ * Resolves listeners against this host's current interfaces, for the checks of the host. Each resolved listener has
+ * explicit interfaces and at most one VIP.
+ */
 public final class HostListeners {
     private HostListeners() {}
 
-    /** The networks of the interfaces by which clients can come, by their names. */
+    /** The networks of each Ethernet interface, by interface name, without link-local ones. */
     public static Map<String, Set<Cidr>> networks() {
         return HostAddresses.heldBy(HostAddresses.ethernetLinks()).stream()
                 .filter(held -> !held.address().isLinkLocal())
@@ -24,7 +27,7 @@ public final class HostListeners {
                         Held::interfaceName, Collectors.mapping(Held::network, Collectors.toSet())));
     }
 
-    /** A proxy with several VIPs becomes one for each. */
+    /** Resolves all listeners. A proxy with several VIPs becomes one proxy per VIP. */
     public static Desired resolved(Desired desired) {
         return new Desired(resolved(desired.proxies().stream()).toList(), desired.settings());
     }
@@ -45,7 +48,7 @@ public final class HostListeners {
         return Stream.of(listen.withInterfaces(listen.interfacesAmong(networks)));
     }
 
-    /** Of all listeners. */
+    /** The interfaces of all listeners. */
     public static Set<String> interfaces(Desired desired) {
         return resolved(desired.proxies().stream())
                 .flatMap(proxy -> proxy.listen().interfaces().stream())

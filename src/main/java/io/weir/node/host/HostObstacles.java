@@ -22,7 +22,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The settings of this host that stop the traffic of a configuration or of a running node, or let past it what should not be. */
+/** Finds host settings that block the traffic of a configuration or a running node, or that expose its targets. */
 public final class HostObstacles {
 
     private final Obstacles host = Obstacles.ofThisHost();
@@ -69,7 +69,7 @@ public final class HostObstacles {
         }
     }
 
-    /** Before a start. Host names are not looked up. */
+    /** Checks a configuration before it is started. Does not resolve host names. */
     public static List<Finding> beforeStart(Desired desired) {
         Set<String> listening = HostListeners.interfaces(desired);
         Predicate<String> catchesReplies = name -> listening.contains(name)
@@ -81,12 +81,12 @@ public final class HostObstacles {
         return and(Finding.problems(check.obstacles(catchesReplies)), Finding.warnings(check.risks()));
     }
 
-    /** The lines of {@link #beforeStart} that stop no traffic. */
+    /** Returns only the warnings of {@link #beforeStart}. */
     public static List<String> exposures(Desired desired) {
         return fixed(desired).risks();
     }
 
-    /** Of a pinned data path. Host names are not looked up. */
+    /** Checks a pinned data path. Does not resolve host names. */
     public static List<String> of(Desired desired, Set<String> attached) {
         HostObstacles check = fixed(desired);
         Set<Family> families = HostAddresses.read().remoteFamilies(targets(check.routed()));
@@ -94,12 +94,12 @@ public final class HostObstacles {
         return and(forwardingOff.stream().map(Outage::text).toList(), check.obstacles(attached::contains));
     }
 
-    /** Of a node that runs, without those that are outages. Never fails. */
+    /** Checks a running node. Omits what is reported as an outage, and never throws. */
     public static List<String> of(Snapshot snapshot) {
         return found(snapshot, check -> check.obstacles(attached(snapshot)::contains));
     }
 
-    /** Of a node that has just started: also what stops no traffic for certain. Never fails. */
+    /** Checks a node that has just started, including the warnings. Never throws. */
     public static List<String> atStart(Snapshot snapshot) {
         return found(snapshot, check -> and(check.obstacles(attached(snapshot)::contains), check.risks()));
     }

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Reads the interfaces and routes of this host from the kernel. The methods can fail for a short time. */
+/** Reads this host's interfaces and routes from the kernel. The methods can fail transiently. */
 public interface HostView {
 
     /** All interface indices, by interface name. */

@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the engine which interfaces exist and which one leads to each target. It does so at the start, when the kernel
+ * Reports to the engine which interfaces exist and which one leads to each target: at the start, when the kernel
  * reports a change of links, addresses, routes or neighbours, and when the targets change. No other class listens for
  * network changes.
  */
@@ -27,14 +27,13 @@ public final class HostWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HostWatch.class);
 
     /**
-     * How soon the interface of a new target is known. Until then, its replies are handled where they leave the host,
-     * not where they arrive.
+     * How often to poll for new targets. Until a target's interface is known, its replies are handled on egress instead
+     * of ingress.
      */
     private static final int TARGET_POLL_SECONDS = 1;
 
     /**
-     * The kernel does not report every change, for example XDP programs of others. So the interfaces are read again
-     * this often.
+     * The kernel sends no event for some changes, such as other processes' XDP programs, so interfaces are also polled.
      */
     private static final int INTERFACE_POLL_SECONDS = 30;
 
@@ -63,7 +62,10 @@ public final class HostWatch implements AutoCloseable {
         this.reported = reported;
     }
 
-    /** @param targets looked up at once, so that their replies are handled from the first connection on */
+    /**
+     * @param targets the initial targets, whose interfaces are looked up at once so that their first replies are
+     *     handled
+     */
     public HostWatch start(Set<Endpoint> targets) {
         initialTargets = targets;
         try {
@@ -132,10 +134,7 @@ public final class HostWatch implements AutoCloseable {
         return paths;
     }
 
-    /**
-     * The targets of the engine's configuration. Before the first configuration the engine has none; then these are the
-     * targets of the start, so that their replies are still handled.
-     */
+    /** The engine's targets, or the initial targets until the engine has a configuration. */
     private Set<Endpoint> targets() {
         Snapshot snapshot = engine.snapshot();
         return snapshot.settings().isEmpty()

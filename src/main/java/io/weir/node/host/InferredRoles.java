@@ -15,8 +15,9 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Infers the VRRP roles from keepalived's file: this host is the master of each instance of which it has an address. A
- * fault looks like a backup. It needs no privilege, because it stands in for a FIFO that only root may read.
+ * Infers the VRRP roles from keepalived's file: this host is the master of an instance if it has one of its addresses.
+ * FAULT cannot be distinguished from BACKUP. Needs no privileges, because it is the fallback for a FIFO that only root
+ * may read.
  */
 public final class InferredRoles implements VipWatch.Inference {
 
@@ -36,7 +37,10 @@ public final class InferredRoles implements VipWatch.Inference {
         return Optional.of(roles);
     }
 
-    /** The file that names this FIFO. The service sees no processes of others, so the usual file is tried too. */
+    /**
+     * Finds the keepalived file that names this FIFO. Also tries the default file, because the service cannot see other
+     * users' processes.
+     */
     private static Optional<KeepalivedFile> file(Path fifo) {
         Stream<List<String>> commands = ProcessHandle.allProcesses().flatMap(process -> keepalived(process.pid()));
         return Stream.concat(commands, Stream.of(List.<String>of()))
@@ -48,7 +52,7 @@ public final class InferredRoles implements VipWatch.Inference {
                 .findFirst();
     }
 
-    /** The command line, if it is that of a keepalived. */
+    /** The command line of a process, if it is a trusted keepalived. */
     private static Stream<List<String>> keepalived(long pid) {
         List<String> words =
                 List.of(KernelFile.text("/proc/" + pid + "/cmdline").split("\0", -1));
@@ -60,7 +64,7 @@ public final class InferredRoles implements VipWatch.Inference {
     private static Stream<KeepalivedFile> read(Path path) {
         try {
             return Stream.of(new KeepalivedFile(path));
-        } catch (UncheckedIOException unreadable) { // a file with a password is often for root alone
+        } catch (UncheckedIOException unreadable) { // a file with a password is often readable only by root
             return Stream.empty();
         }
     }

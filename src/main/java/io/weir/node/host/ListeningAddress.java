@@ -13,15 +13,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * An address where the process itself listens.
+ * An address on which the node's process listens.
  *
- * @param section of the settings, as in {@code :metrics}
- * @param addressKey the key of the address there
+ * @param section the section of the settings, such as {@code :metrics}
+ * @param addressKey the key of the address in that section
  * @param portKey the key of the port
  */
 public record ListeningAddress(String section, String addressKey, String portKey, IpAddress address, int port) {
 
-    /** Those that are switched on. */
+    /** Returns the addresses of the enabled services. */
     public static List<ListeningAddress> of(ControlPlane control) {
         AdminApi admin = control.adminApi();
         ControlPlane.Metrics metrics = control.metrics();
@@ -45,12 +45,12 @@ public record ListeningAddress(String section, String addressKey, String portKey
         return binds(0);
     }
 
-    /** Whether this user could listen there now. */
+    /** Whether this user could bind the address and port now. */
     public boolean isFree() {
         return binds(port);
     }
 
-    /** With SO_REUSEADDR, a socket that does not listen is in nobody's way. */
+    /** Tries to bind. With SO_REUSEADDR, a socket that does not listen blocks no other socket. */
     private boolean binds(int to) {
         try (SocketChannel socket = SocketChannel.open()) {
             socket.setOption(StandardSocketOptions.SO_REUSEADDR, true)

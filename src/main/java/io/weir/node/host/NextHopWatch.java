@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the MAC addresses of all next hops known: of the targets or the gateways to them, and of the gateways to
- * clients. It looks at the routes at the start, after changes, and four times a minute.
+ * Keeps the MAC addresses of all next hops resolved: on-link targets, and the gateways to targets and clients. Reads
+ * the routes at the start, after changes, and every 15 seconds.
  */
 public final class NextHopWatch implements AutoCloseable {
 
@@ -24,10 +24,10 @@ public final class NextHopWatch implements AutoCloseable {
 
     private static final int POLL_SECONDS = 15;
 
-    /** Routers can have a million routes that change all the time. Reading them may take this part of the time. */
-    private static final int REST_FACTOR = 20;
+    /** A router can have a million changing routes, so each scan is followed by a pause this many times as long. */
+    private static final int PAUSE_FACTOR = 20;
 
-    private static final long LEAST_REST_MS = 200;
+    private static final long MIN_PAUSE_MS = 200;
 
     private final NextHopNeighbours neighbours;
     private final Semaphore changes = new Semaphore(0);
@@ -35,18 +35,17 @@ public final class NextHopWatch implements AutoCloseable {
     private volatile Set<Endpoint> targets = Set.of();
     private volatile boolean hasTargets;
 
-    /** @param pinPath of the data path */
     public NextHopWatch(Path pinPath) {
         this.neighbours = new NextHopNeighbours(pinPath);
     }
 
-    /** Starts looking after the first call of {@link #changed}, on a thread that ends with {@link #close}. */
+    /** Starts the background task. The first scan follows the first call of {@link #changed}. */
     public NextHopWatch start() {
         scheduler.loop("next-hops", this::follow);
         return this;
     }
 
-    /** Targets, links, routes or neighbours have changed. */
+    /** Requests a scan, because targets, links, routes or neighbours have changed. */
     public void changed(Set<Endpoint> presentTargets) {
         targets = presentTargets;
         hasTargets = true;
@@ -57,13 +56,13 @@ public final class NextHopWatch implements AutoCloseable {
         if (changes.tryAcquire(POLL_SECONDS, TimeUnit.SECONDS) || hasTargets) {
             changes.drainPermits();
             long start = System.nanoTime();
-            look();
+            scan();
             long spent = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
-            Thread.sleep(Math.max(LEAST_REST_MS, spent * REST_FACTOR));
+            Thread.sleep(Math.max(MIN_PAUSE_MS, spent * PAUSE_FACTOR));
         }
     }
 
-    private void look() {
+    private void scan() {
         try {
             NextHops hops = new NextHops(targets, NetworkInterfaces.all());
             KernelRoutes.forEach(hops::add);
@@ -79,7 +78,7 @@ public final class NextHopWatch implements AutoCloseable {
         }
     }
 
-    /** Ends the watch. The kernel keeps the MAC addresses known without it. */
+    /** Stops the task. The kernel keeps the MAC addresses resolved without it. */
     @Override
     public void close() {
         scheduler.close();

@@ -17,19 +17,19 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Finds the next hops of a host: the gateways of all its routes, which lead to clients and targets, and the targets on
- * its own links. It looks at each routing table, because policy rules can send packets by any of them.
+ * Finds a host's next hops: the gateways of all routes, and the on-link targets. Considers every routing table, because
+ * policy rules can select any of them.
  */
 final class NextHops {
 
     private final NavigableSet<IpAddress> targets;
     private final Set<NextHop> found = new HashSet<>();
     private final Set<IpAddress> local = new HashSet<>();
-    private final Map<Lookup, Best> ways = new HashMap<>();
+    private final Map<Lookup, Best> bestRoutes = new HashMap<>();
 
     private record Lookup(int table, IpAddress target) {}
 
-    /** The most specific route to a target so far; of two, the one with the lower metric. */
+    /** The best route to a target so far: the longest prefix, then the lowest metric. */
     private record Best(int prefixLength, int priority, List<Hop> hops) {
 
         boolean isWorseThan(Route route) {
@@ -42,7 +42,7 @@ final class NextHops {
         }
     }
 
-    /** @param interfaces indices by name, for link-local targets */
+    /** @param interfaces the interface indices by name, for link-local targets */
     NextHops(Set<Endpoint> targets, Map<String, Integer> interfaces) {
         this.targets = targets.stream()
                 .filter(target -> target.zone().isEmpty())
@@ -53,7 +53,7 @@ final class NextHops {
         }
     }
 
-    /** Takes a route into account. The order of the routes does not matter. */
+    /** Adds a route. The order of the routes does not matter. */
     void add(Route route) {
         for (Hop hop : route.hops()) {
             if (hop.gateway().length > 0) {
@@ -68,7 +68,7 @@ final class NextHops {
             if (route.isLocal()) {
                 local.add(target);
             } else {
-                ways.merge(
+                bestRoutes.merge(
                         new Lookup(route.table(), target),
                         new Best(route.prefixLength(), route.priority(), route.hops()),
                         (best, _) -> better(best, route));
@@ -76,7 +76,7 @@ final class NextHops {
         }
     }
 
-    /** IPv6 lists each path of a route with several as a route of its own. */
+    /** IPv6 reports each path of a multipath route as a separate route, so equal routes are merged. */
     private static Best better(Best best, Route route) {
         if (best.isAsGoodAs(route)) {
             List<Hop> all = new ArrayList<>(best.hops());
@@ -86,10 +86,10 @@ final class NextHops {
         return best.isWorseThan(route) ? new Best(route.prefixLength(), route.priority(), route.hops()) : best;
     }
 
-    /** All next hops, after the last route. */
+    /** Returns all next hops. Call it after all routes were added. */
     Set<NextHop> all() {
         Set<NextHop> all = new HashSet<>(found);
-        ways.forEach((lookup, best) -> best.hops().stream()
+        bestRoutes.forEach((lookup, best) -> best.hops().stream()
                 .filter(hop -> hop.gateway().length == 0 && !local.contains(lookup.target()))
                 .forEach(hop -> all.add(new NextHop(hop.interfaceIndex(), lookup.target()))));
         return all;

@@ -5,7 +5,7 @@ import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.model.Plural;
 import java.util.List;
 
-/** A node in one line, for whoever lists services. */
+/** Summarizes a node in one line, for {@code systemctl status}. */
 public final class NodeSummary {
 
     private NodeSummary() {}

@@ -19,9 +19,9 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Finds settings of this host that stop traffic for certain, and says how to correct them. The firewall matters only for
- * packets that the kernel's stack carries: those for targets on this host, and replies that arrive by an interface without
- * the data path. All others pass it by.
+ * Finds host settings that certainly block traffic, and says how to fix them. The firewall affects only packets that
+ * pass the kernel's network stack: those to targets on this host, and replies on interfaces without the data path. All
+ * other packets bypass it.
  */
 public final class Obstacles {
 
@@ -31,7 +31,7 @@ public final class Obstacles {
     private final List<Held> addresses;
     private final Forwarding kernel;
 
-    /** What a proxy listens on, and the targets it sends to. */
+    /** A proxy's listener and its targets. */
     public record Service(Listen listen, Set<Endpoint> targets) {}
 
     Obstacles(Optional<Firewall> firewall, List<Held> addresses, Forwarding kernel) {
@@ -45,16 +45,16 @@ public final class Obstacles {
         return new Obstacles(Firewall.ofThisHost(), HostAddresses.held(), Forwarding.ofThisHost());
     }
 
-    /** What passes the same firewall although it should not. */
+    /** Returns the check for targets that the same firewall leaves exposed. */
     public ExposedTargets exposedTargets() {
         return ExposedTargets.behind(firewall);
     }
 
     /**
-     * The obstacles in the way of these services, one line each.
+     * Returns one line for each obstacle to these services.
      *
      * @param paths the interface that leads to each target
-     * @param catchesReplies whether the data path takes replies that arrive by an interface
+     * @param catchesReplies whether the data path handles replies on an interface
      */
     public List<String> of(List<Service> services, Map<Endpoint, String> paths, Predicate<String> catchesReplies) {
         Set<IpAddress> own = new HashSet<>();
@@ -79,7 +79,7 @@ public final class Obstacles {
         return found.stream().limit(MOST).toList();
     }
 
-    /** What to do if the firewall drops the calls of peers that arrive by an interface. */
+    /** Returns advice if the firewall drops connections from peers on an interface. */
     public Optional<String> ofPeers(String from, Family family, int port) {
         return droppedInput(
                 "the calls of peers",
@@ -87,7 +87,7 @@ public final class Obstacles {
                 FirewallPacket.input(family, "tcp", from, Optional.of(port)));
     }
 
-    /** What to do if the firewall drops VRRP adverts: then both nodes take the VIPs. */
+    /** Returns advice if the firewall drops VRRP adverts, which makes both nodes take the VIPs. */
     public Optional<String> ofAdverts(String from, Family family) {
         return droppedInput(
                 "VRRP adverts", "meta l4proto 112", FirewallPacket.input(family, "vrrp", from, Optional.empty()));
@@ -100,11 +100,17 @@ public final class Obstacles {
                                 + place + " iifname \"" + packet.from() + "\" " + match + " accept");
     }
 
-    /** @param what the target's packets, as in "what clients send to the target 127.0.0.1:8080" */
+    /**
+     * Traffic that the firewall must accept.
+     *
+     * @param what a description for the message, such as "what clients send to the target 127.0.0.1:8080"
+     * @param rule an nft rule that would accept the traffic
+     * @param packet builds a sample packet for a protocol name
+     */
     private record Need(String what, String rule, Function<String, FirewallPacket> packet) {}
 
     private static Need arriving(String from, Listen listen, Endpoint target) {
-        // The data path hands packets for ::1 to lo.
+        // The data path redirects packets for ::1 to lo.
         boolean isByLoopback =
                 target.address().family() == Family.V6 && target.address().isLoopback();
         String by = isByLoopback ? "lo" : from;
@@ -118,7 +124,7 @@ public final class Obstacles {
                         Optional.of(target.orPort(listen.port()).port())));
     }
 
-    /** The kernel has not seen the packets of the other direction. */
+    /** conntrack has not seen the request, so it classifies a TCP reply as invalid. */
     private static Need replying(String by, Listen listen, String to, Endpoint target) {
         return new Need(
                 "the replies of the target " + target + ", which the data path does not take on " + by,
@@ -134,13 +140,13 @@ public final class Obstacles {
                         protocol.equals("tcp") ? "invalid" : "new"));
     }
 
-    /** The target's ports as nft takes them. Of several, the packet that is tried has the first. */
+    /** The target's ports in nft's syntax. The sample packet uses only the first. */
     private static String ports(Listen listen, Endpoint target) {
         String ports = target.hasPort() ? target.portText() : listen.portsText();
         return ports.contains(",") ? "{ " + ports + " }" : ports;
     }
 
-    /** A listener of both protocols often serves only one. So it counts as stopped when both are. */
+    /** A listener for TCP and UDP often needs only one of them, so it counts as blocked only if both are dropped. */
     private Optional<String> dropped(Listen listen, Need need) {
         Optional<String> chain = Optional.empty();
         for (Protocol protocol : listen.protocols()) {
@@ -157,8 +163,8 @@ public final class Obstacles {
     }
 
     /**
-     * With {@code arp_ignore}, the kernel does not tell the MAC address for a VIP that another interface holds. That matters
-     * where clients ask for it, because the VIP is of their own network.
+     * With {@code arp_ignore}, the kernel does not answer ARP for a VIP that is on another interface. That matters if
+     * the VIP is in the clients' own network.
      */
     private Optional<String> unanswered(Listen listen, String name) {
         Optional<IpAddress> vip = listen.address().filter(address -> address.family() == Family.V4);
@@ -183,7 +189,7 @@ public final class Obstacles {
                                 + " has the address: set it to 0, or move the address to " + name));
     }
 
-    /** A device on top of the interface answers for itself, as the macvlan of keepalived does. */
+    /** Whether the address is on the interface, or on a device on top of it such as keepalived's macvlan. */
     private boolean isAt(Held held, String name, IpAddress address) {
         return held.address().equals(address)
                 && (held.interfaceName().equals(name)

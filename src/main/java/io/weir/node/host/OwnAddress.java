@@ -5,7 +5,7 @@ import io.weir.model.IpAddress;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells callers on this host from all others, by the address of their socket. */
+/** Distinguishes local callers from remote ones by their source address. */
 public final class OwnAddress {
 
     private static final Logger LOG = LoggerFactory.getLogger(OwnAddress.class);

@@ -13,8 +13,8 @@ import java.util.Optional;
 import java.util.zip.CRC32;
 
 /**
- * The lock that lets only one process write to a pinned data path. A BPF file system has no files that can be locked.
- * So each pin path has one byte in a lock file under /run.
+ * The lock that lets only one process write to a pinned data path. Files in a BPF file system cannot be locked, so each
+ * pin path has one byte in a lock file under /run.
  */
 public final class PinLock implements AutoCloseable {
 
@@ -58,7 +58,7 @@ public final class PinLock implements AutoCloseable {
         }
     }
 
-    /** Before its links are followed: every user may make them in a BPF file system. */
+    /** Checks ownership before symlinks are followed, because any user may create them in a BPF file system. */
     private static void requireOwn(Path pinPath) {
         try {
             OwnFiles.close(pinPath);
@@ -83,9 +83,7 @@ public final class PinLock implements AutoCloseable {
         }
     }
 
-    /**
-     * The number that stands for a pin path: the byte in the lock file, and part of the names in {@link RuntimeFile}.
-     */
+    /** A hash of the pin path. It selects the byte in the lock file, and is part of the {@link RuntimeFile} names. */
     public static long position(Path pinPath) {
         CRC32 hash = new CRC32();
         hash.update(Pins.canonical(pinPath).toString().getBytes(StandardCharsets.UTF_8));

@@ -19,7 +19,10 @@ public final class PinOwnership {
         this.isNew = isEmpty(path);
     }
 
-    /** Whether nothing is pinned there. The directory can exist: root may have made it for the service's user. */
+    /**
+     * Whether nothing is pinned there. The directory may exist, because root may have created it for the service's
+     * user.
+     */
     public static boolean isEmpty(Path path) {
         if (!Files.isDirectory(path)) {
             return !Files.exists(path);
@@ -42,7 +45,7 @@ public final class PinOwnership {
     }
 
     /**
-     * Ends the use.
+     * Releases the pin path.
      *
      * @param detach whether to remove the data path; otherwise it keeps forwarding
      */
@@ -56,7 +59,7 @@ public final class PinOwnership {
         }
     }
 
-    /** Ends the use after a failed start: removes the data path if it did not exist before. */
+    /** Releases the pin path after a failed start, and removes the data path if it did not exist before. */
     public void undoStart() {
         release(isNew);
     }

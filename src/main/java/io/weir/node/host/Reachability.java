@@ -9,17 +9,17 @@ import java.net.UnknownHostException;
 import java.util.Optional;
 import jdk.net.ExtendedSocketOptions;
 
-/** Whether somebody answers on a TCP port. */
+/** Tests whether a TCP port accepts connections. */
 public final class Reachability {
 
     private static final int TIMEOUT_MS = 1500;
 
     private Reachability() {}
 
-    /** Why a target does not answer; empty if it does. */
+    /** Returns the reason why the connection failed; empty if it succeeded. */
     public static Optional<String> of(Endpoint target) {
         try {
-            // With the zone: a link-local address alone leads nowhere.
+            // Include the zone, without which a link-local address is unreachable.
             return connect(new InetSocketAddress(InetAddress.getByName(target.scopedAddress()), target.port()));
         } catch (UnknownHostException noInterface) {
             return Optional.of("there is no interface " + target.zone().orElse("for it"));

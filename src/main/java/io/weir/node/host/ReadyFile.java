@@ -24,7 +24,7 @@ public final class ReadyFile implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReadyFile.class);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
-    /** No event tells when the first sync ends, and until then the host protects nobody. */
+    /** The end of the first sync sends no event, and until it is noticed the host cannot take over. */
     private static final Duration SYNC_POLL_INTERVAL = Duration.ofMillis(50);
 
     private static final String READY = "ready";
@@ -41,7 +41,7 @@ public final class ReadyFile implements AutoCloseable {
 
     /**
      * @param outOfSync the reason why the node is not in sync with its peers; empty if it is
-     * @param standstill why this host may take no VIP although its data path is attached, such as standby; empty if it may
+     * @param standstill another reason why this host may not take VIPs, such as standby; empty if there is none
      */
     public ReadyFile(
             Path pinPath,
@@ -58,7 +58,7 @@ public final class ReadyFile implements AutoCloseable {
         this.thread = Thread.ofVirtual().name("weir-ready").start(this::run);
     }
 
-    /** Whether the present data path was in sync with the peers once. */
+    /** Whether the file reports readiness, which implies that the data path was once in sync with the peers. */
     public static boolean saysReady(Path pinPath) {
         return RuntimeFile.READY.of(pinPath).text().strip().equals(READY);
     }

@@ -32,7 +32,7 @@ public final class ServerMacs {
         this.dataplane = dataplane;
     }
 
-    /** The addresses of the servers by VIP, for all proxies with direct server return without a tunnel. */
+    /** The server addresses by VIP, for all proxies that use direct server return without a tunnel. */
     static Map<IpAddress, Set<IpAddress>> servers(Snapshot snapshot) {
         Map<IpAddress, Set<IpAddress>> servers = new HashMap<>();
         for (Snapshot.ProxyStatus status : snapshot.proxies()) {

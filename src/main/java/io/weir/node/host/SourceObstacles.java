@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Finds what is wrong with the source addresses of a proxy on this host, and where a proxy needs them and has none.
+ * Finds unusable source addresses of a proxy on this host, and proxies that need source addresses but have none.
  *
  * @param paths the interface that leads to each target
  */
@@ -29,10 +29,10 @@ record SourceObstacles(
         Map<Endpoint, String> paths,
         Function<Endpoint, Optional<RoutesToTargets.Route>> routes) {
 
-    /** If a listener takes more ports than this, its VIP has too few left for source ports. */
-    private static final int MOST_PORTS = 32_768;
+    /** If a listener has more ports than this, its VIP has too few left for source ports. */
+    private static final int MAX_PORTS = 32_768;
 
-    /** What stops traffic, one line each. */
+    /** Returns one line for each problem that stops traffic. */
     Stream<String> of(Proxy proxy, Set<Endpoint> targets, Predicate<String> catchesReplies) {
         Stream<String> unseen = targets.stream()
                 .filter(target -> proxy.translatesSource() && paths.containsKey(target))
@@ -45,14 +45,14 @@ record SourceObstacles(
         return Stream.of(
                         unseen,
                         offLink(proxy, targets),
-                        askedFromVip(proxy, targets),
+                        reachedFromVip(proxy, targets),
                         foreignTunnelSources(proxy),
                         uses(proxy, targets).flatMap(use -> unusable(use, proxy, targets).stream()))
                 .flatMap(lines -> lines);
     }
 
-    /** A target that has the VIP itself cannot answer it, and takes a packet from it for a forged one. */
-    private Stream<String> askedFromVip(Proxy proxy, Set<Endpoint> targets) {
+    /** A target that has the VIP itself cannot reply to that address, and drops packets from it as spoofed. */
+    private Stream<String> reachedFromVip(Proxy proxy, Set<Endpoint> targets) {
         return proxy.listen().address().stream()
                 .filter(vip -> proxy.directReturn().isPresent()
                         && targets.stream()
@@ -63,7 +63,10 @@ record SourceObstacles(
                         + (vip.family() == IpAddress.Family.V6 ? ", and add the VIP with preferred_lft 0" : ""));
     }
 
-    /** Checks come from the host's own address, so they would not notice that these are filtered, or that errors for them are lost. */
+    /**
+     * Finds tunnel sources that this host lacks. Health checks use the host's own address, so they would not notice
+     * that such packets are filtered, or that ICMP errors for them are lost.
+     */
     private Stream<String> foreignTunnelSources(Proxy proxy) {
         return proxy.sourceAddresses(settings).stream()
                 .filter(source -> proxy.hasTunnel() && !host.has(source))
@@ -71,7 +74,7 @@ record SourceObstacles(
                         + ", which is no address of this host: add it, or take it out of :source-addresses");
     }
 
-    /** A router would send a packet that is addressed by MAC alone back to the VIP. */
+    /** Direct server return by MAC address needs on-link targets: a router would send the packet back to the VIP. */
     private Stream<String> offLink(Proxy proxy, Set<Endpoint> targets) {
         return targets.stream()
                 .filter(target -> proxy.directReturn().equals(Optional.of(DirectReturn.BY_MAC))
@@ -99,7 +102,7 @@ record SourceObstacles(
         int listening = proxy.listen().ports().stream()
                 .mapToInt(ports -> ports.last() - ports.first() + 1)
                 .sum();
-        if (proxy.listen().address().equals(use.address()) && listening > MOST_PORTS) {
+        if (proxy.listen().address().equals(use.address()) && listening > MAX_PORTS) {
             return Optional.of(proxy.name() + " listens on most ports of " + address
                     + ", and leaves few for source ports: write :source-addresses with another address");
         }
@@ -119,7 +122,7 @@ record SourceObstacles(
     }
 
     /**
-     * What fails only for some clients, or at a failover.
+     * Returns problems that affect only some clients, or only a failover.
      *
      * @param moving the addresses that keepalived moves, if its file is known
      */
@@ -153,7 +156,7 @@ record SourceObstacles(
                                 .anyMatch(route -> route.source().equals(address)));
     }
 
-    /** Clients that come in by a target's own link are its neighbours, and it answers them directly. */
+    /** A target replies directly to clients on its own link, bypassing the load balancer. */
     private Optional<String> missingHairpin(Proxy proxy, Set<Endpoint> targets) {
         return targets.stream()
                 .filter(target -> !proxy.translatesSource()

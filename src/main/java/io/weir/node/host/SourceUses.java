@@ -18,7 +18,10 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Which source addresses the targets of a proxy see. The data path decides the same for each flow, in {@code bpf/mode/full_nat.h}. */
+/**
+ * Determines which source addresses a proxy's targets see. This mirrors the data path's choice for each flow in {@code
+ * bpf/mode/full_nat.h}.
+ */
 public final class SourceUses {
 
     private SourceUses() {}
@@ -45,7 +48,7 @@ public final class SourceUses {
         }
     }
 
-    /** Targets on this host see their clients, and are left out. */
+    /** Omits targets on this host, which see the clients' own addresses. */
     static List<SourceUse> of(
             Proxy proxy,
             Settings settings,
@@ -81,7 +84,7 @@ public final class SourceUses {
                 .findFirst();
         SourceUse asVip = new SourceUse(proxy.name(), vip, Origin.VIP, 1);
         SourceUse asHost = new SourceUse(proxy.name(), Optional.of(route.get().source()), Origin.HOST, 1);
-        // Without an address of its own, a listener has as many VIPs as this host has addresses.
+        // A listener without an address accepts connections on every address of this host.
         return proxy.listen().address().isEmpty() && route.get().network().isPresent()
                 ? Stream.of(asVip, asHost)
                 : Stream.of(vip.isPresent() ? asVip : asHost);

@@ -28,7 +28,7 @@ public record StandbyFile(Path path, Path untilReboot) {
         OwnFiles.replace(untilReboot, "", OwnFiles.FOR_ALL);
     }
 
-    /** Returns when the disk has the change, because a reboot may follow at once. */
+    /** Returns when the change is on disk, because a reboot may follow at once. */
     public void set(boolean standby) throws IOException {
         if (!standby && Files.exists(untilReboot)) {
             OwnFiles.remove(untilReboot);

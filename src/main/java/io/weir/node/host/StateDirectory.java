@@ -4,12 +4,12 @@ import io.weir.model.Settings;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** The directory for what outlives a reboot: systemd's state directory, or the same default path without systemd. */
+/** The directory for files that survive a reboot: systemd's state directory, or /var/lib/weir. */
 public final class StateDirectory {
 
     private StateDirectory() {}
 
-    /** Each data path of a host is a node of its own, so it has its own files. */
+    /** Each pin path belongs to a separate node, so a non-default pin path adds a suffix to the name. */
     public static Path file(String name, Path pinPath) {
         Path directory = Optional.ofNullable(System.getenv("STATE_DIRECTORY"))
                 .map(Path::of)

@@ -13,16 +13,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells systemd that this node is ready, how it is, and that it still works. systemd asks for it by {@code Type=notify} and
- * {@code WatchdogSec=} in the unit, and starts a node again that has stopped working.
+ * Sends readiness, status and watchdog messages to systemd ({@code Type=notify} and {@code WatchdogSec=} in the unit).
+ * systemd restarts a node whose watchdog messages stop.
  */
 public final class SystemdNotifier implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(SystemdNotifier.class);
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-    /** systemd hears this often that the node works, however little there is to say. */
-    private static final int TURNS_OF_SILENCE = 10;
+    /** The number of intervals between watchdog messages while the status does not change. */
+    private static final int WATCHDOG_INTERVALS = 10;
 
     private final Consumer<String> messages;
     private final Consumer<String> offers;
@@ -30,11 +30,12 @@ public final class SystemdNotifier implements AutoCloseable {
     private final Supplier<String> status;
     private final BooleanSupplier works;
     private final Thread thread;
-    private volatile String told = "";
+    private volatile String sentStatus = "";
     private boolean failing;
 
     /**
-     * @param offers sends as {@code messages} does, but fails where that would wait
+     * @param messages sends a message, and may block
+     * @param offers sends a message, and throws instead of blocking
      * @param works whether the node still handles events
      */
     SystemdNotifier(
@@ -43,11 +44,11 @@ public final class SystemdNotifier implements AutoCloseable {
         this.offers = offers;
         this.status = status;
         this.works = works;
-        tell("READY=1");
+        send("READY=1");
         this.thread = Thread.ofVirtual().name("weir-service").start(this::run);
     }
 
-    /** Tells the service manager that started this process; empty if none did, or if it does not want to know. */
+    /** Returns a notifier if the service manager has set {@code NOTIFY_SOCKET}. */
     public static Optional<SystemdNotifier> ofThisProcess(Supplier<String> status, BooleanSupplier works) {
         return Optional.ofNullable(System.getenv("NOTIFY_SOCKET"))
                 .map(path -> new SystemdNotifier(
@@ -59,10 +60,10 @@ public final class SystemdNotifier implements AutoCloseable {
 
     private void run() {
         try {
-            for (int turn = 1; ; turn++) {
+            for (int tick = 1; ; tick++) {
                 Thread.sleep(INTERVAL);
-                if (works.getAsBoolean() && (turn % TURNS_OF_SILENCE == 0 || !now().equals(told))) {
-                    tell("WATCHDOG=1");
+                if (works.getAsBoolean() && (tick % WATCHDOG_INTERVALS == 0 || !now().equals(sentStatus))) {
+                    send("WATCHDOG=1");
                 }
             }
         } catch (InterruptedException closed) {
@@ -70,19 +71,19 @@ public final class SystemdNotifier implements AutoCloseable {
         }
     }
 
-    /** A status that cannot be made up is no reason to be taken for dead: the last one stands. */
+    /** Returns the current status, or the last one after a failure, so that the watchdog messages continue. */
     private String now() {
         try {
             return status.get();
         } catch (RuntimeException unknown) {
             LOG.debug("the status is not known", unknown);
-            return told;
+            return sentStatus;
         }
     }
 
     /**
-     * Puts a changed status into systemd's queue, which systemd reads in its own time. Never waits: if the queue is full or another
-     * message is being sent, the next turn sends the status.
+     * Sends the status if it has changed. Never blocks: if systemd's queue is full or another message is being sent,
+     * the periodic task sends the status later.
      */
     public void refresh() {
         if (!sending.tryLock()) {
@@ -90,28 +91,28 @@ public final class SystemdNotifier implements AutoCloseable {
         }
         try {
             String now = now();
-            if (!now.equals(told)) {
+            if (!now.equals(sentStatus)) {
                 offers.accept("STATUS=" + now);
-                told = now;
+                sentStatus = now;
             }
-        } catch (KernelException unheard) {
-            LOG.debug("the status is left to the next turn", unheard);
+        } catch (KernelException failed) {
+            LOG.debug("cannot send the status now; it is sent later", failed);
         } finally {
             sending.unlock();
         }
     }
 
     /** Sends a message, with the status if that has changed. */
-    private void tell(String message) {
+    private void send(String message) {
         sending.lock();
         try {
             String now = now();
-            messages.accept(now.equals(told) ? message : message + "\nSTATUS=" + now);
-            told = now;
+            messages.accept(now.equals(sentStatus) ? message : message + "\nSTATUS=" + now);
+            sentStatus = now;
             failing = false;
-        } catch (KernelException unheard) {
+        } catch (KernelException failed) {
             if (!failing) {
-                LOG.warn("systemd cannot be told how this node is: {}", unheard.getMessage());
+                LOG.warn("cannot notify systemd: {}", failed.getMessage());
             }
             failing = true;
         } finally {
@@ -122,6 +123,6 @@ public final class SystemdNotifier implements AutoCloseable {
     @Override
     public void close() {
         thread.interrupt();
-        tell("STOPPING=1");
+        send("STOPPING=1");
     }
 }

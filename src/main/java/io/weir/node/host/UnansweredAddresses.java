@@ -8,15 +8,15 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Finds VIPs that no host has, by ARP and neighbour discovery. That needs no knowledge of who should have them. */
+/** Uses ARP and neighbour discovery to find VIPs that no host has. This works without knowing the VRRP roles. */
 public final class UnansweredAddresses {
 
     private UnansweredAddresses() {}
 
     /**
-     * Asks for those of the addresses that lie in a network of this host and are not its own. Does not wait.
+     * Starts address resolution for the on-link addresses that this host does not have. Does not block.
      *
-     * @return those for which an earlier call has got no answer yet
+     * @return the addresses that an earlier call has not resolved
      */
     public static Set<IpAddress> ask(Set<IpAddress> addresses, HostAddresses host) {
         Map<IpAddress, Integer> links = new HashMap<>();

@@ -15,8 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lists the addresses that belong on the master, one {@code ADDRESS/BITS INTERFACE} a line: the VIPs and source addresses that neighbours ask
- * for. keepalived's script {@code weir-vips} adds and removes them. The file outlives this process, so a failover needs no JVM.
+ * Lists the addresses that belong on the VRRP master, one {@code ADDRESS/BITS INTERFACE} per line: the on-link VIPs and
+ * source addresses. keepalived's script {@code weir-vips} adds and removes them. The file outlives this process, so a
+ * failover needs no JVM.
  */
 public final class VipFile implements AutoCloseable {
 
@@ -51,7 +52,7 @@ public final class VipFile implements AutoCloseable {
         file.update(lines, "new VIPs do not reach keepalived");
     }
 
-    /** The /32 that the master has of an address is no network, so both nodes list the same. */
+    /** Ignores /32 and /128 networks, which only the master has, so that both nodes list the same addresses. */
     private static List<String> lines(Desired desired, HostAddresses host, Set<String> nodes) {
         host.networks()
                 .removeIf(network ->
@@ -70,7 +71,7 @@ public final class VipFile implements AutoCloseable {
                 .toList();
     }
 
-    /** The file stays. */
+    /** Stops the updates. The file stays. */
     @Override
     public void close() {
         scheduler.close();

@@ -7,20 +7,20 @@ import java.lang.invoke.MethodHandles;
 import java.util.List;
 import org.slf4j.LoggerFactory;
 
-/** Prepares what every node needs on another processor, while the command line and the file are read: the log, libbpf and the ABI. */
+/** Initializes logging, libbpf and the ABI on another thread, while the command line and the file are parsed. */
 public final class WarmUp {
 
     private final Thread thread =
             Thread.ofPlatform().name("weir-warm-up").daemon().unstarted(WarmUp::run);
 
-    /** Does nothing the second time. */
+    /** Starts the thread, unless it was already started. */
     public void begin() {
         if (thread.getState() == Thread.State.NEW) {
             thread.start();
         }
     }
 
-    /** Must come before the first logger is made: one that is made meanwhile is a substitute, of which SLF4J warns. */
+    /** Call this before creating the first logger, or SLF4J may return a substitute logger and warn about it. */
     public void await() {
         try {
             thread.join();

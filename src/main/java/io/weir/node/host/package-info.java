@@ -1,5 +1,5 @@
 /**
- * How a node fits into its host: the lock on its pins, the host's interfaces and VIPs, whether the host is ready for
- * VIPs, and the memory of the process. Reports changes of the network to the engine.
+ * A node's integration with its host: the lock on its pins, its runtime files, the host's interfaces and VIPs,
+ * readiness for VIPs, checks of the host's settings, and the heap. Reports network changes to the engine.
  */
 package io.weir.node.host;

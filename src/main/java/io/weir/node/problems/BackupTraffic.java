@@ -18,20 +18,20 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Finds traffic of a VIP that passes this node although another one has the VIP. After two masters, neighbours may keep
- * the MAC address of the one that gave way. All looks well then, until this node is switched off.
+ * Finds traffic for a VIP that passes this node although another node has the VIP. After a split brain, neighbours may
+ * keep the MAC address of the former master. Everything works until that node is switched off.
  */
 public final class BackupTraffic {
 
-    /** Packets are still under way after a failover, and keepalived's announcements take a moment. */
+    /** The grace period after a failover, for packets in flight and keepalived's gratuitous ARP. */
     private static final long SETTLING_MS = 3_000;
 
-    /** Traffic has pauses. The outage ends after so long without any. */
+    /** The outage ends after this long without traffic, so that short pauses do not end it. */
     private static final long QUIET_MS = 10_000;
 
     private final DataPathCounts counts;
 
-    /** When each VIP had traffic last. */
+    /** When each VIP last had traffic. */
     private final Map<IpAddress, Long> lastTraffic = new TreeMap<>();
 
     private Map<Place, Long> opened = Map.of();
@@ -43,7 +43,7 @@ public final class BackupTraffic {
     }
 
     /**
-     * @param roles by VRRP instance
+     * @param roles the roles by VRRP instance
      * @param now milliseconds since 1970, as in the roles
      */
     public List<Outage> find(Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host, long now) {
@@ -65,8 +65,8 @@ public final class BackupTraffic {
     }
 
     /**
-     * The VIPs of other nodes, by the number of the proxy. Routers lead a routed VIP to an address that moves, so it is
-     * this node's as long as the node is master of any instance.
+     * The VIPs of other nodes, by proxy number. A routed VIP is reached through a VRRP address, so it counts as this
+     * node's while the node is master of any instance.
      */
     private static Map<Integer, IpAddress> foreignVips(
             Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {
@@ -88,8 +88,8 @@ public final class BackupTraffic {
     }
 
     /**
-     * The VIPs with new connections or packets since the last look. Packets are counted by target, so they tell nothing
-     * if the target also has connections of a proxy that is rightly served here.
+     * The VIPs with new connections or packets since the last poll. Packets are counted per target, so they are ignored
+     * if the target also has connections of a proxy that belongs on this node.
      */
     private Set<IpAddress> busy(Map<Integer, IpAddress> foreign) {
         Map<Place, Connections> connections = counts.connections();

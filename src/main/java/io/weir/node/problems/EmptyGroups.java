@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Finds the groups that have no usable target left. A proxy has one outage for all of its groups, of which it may have thousands. */
+/** Finds groups without a usable target. Reports one outage per proxy, because a proxy may have thousands of groups. */
 public final class EmptyGroups {
 
     private EmptyGroups() {}
@@ -25,7 +25,7 @@ public final class EmptyGroups {
                 .toList();
     }
 
-    /** A host name may bring targets of a family for which the proxy has no clients. */
+    /** Ignores targets of an address family that the proxy has no VIP for, to which a host name may resolve. */
     private static boolean hasNoneLeft(ProxyStatus proxy, List<TargetStatus> group) {
         List<IpAddress> vips = proxy.proxy().listen().addresses();
         return group.stream()

@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Finds forwarding that is switched off where the proxies need it. Targets on this host need none, and neither do the modes other than NAT. */
+/** Finds disabled IP forwarding where proxies need it: in NAT mode, for targets on other hosts. */
 public final class ForwardingOff {
 
     private volatile Optional<String> standstill = Optional.empty();
@@ -42,8 +42,8 @@ public final class ForwardingOff {
     }
 
     /**
-     * Why no client can be served, as of the last look. Only then does the node give the VIPs up: whatever changed the
-     * setting may do the same on the peer, and a pair that serves a part is better than one without a master.
+     * Why no client at all could be served at the last poll. Only then does the node give up its VIPs: whatever changed
+     * the setting may do the same on the peer, and partial service is better than a pair without a master.
      */
     public Optional<String> standstill() {
         return standstill;

@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 
 /**
  * Finds the VIPs that this host should have and does not. The data path needs no address, but neighbours ask for the MAC
- * address of one. A VIP that routers lead here needs none, and that of a backup is rightly elsewhere.
+ * address of one. A routed VIP needs none, and a backup should not have its VIPs.
  *
  * <pre>
  * the host            had the VIP in its present role   never had it, and is in its network   else
@@ -39,14 +39,14 @@ public final class MissingVips {
     private final VipOwnerRecord stored;
     private final Map<IpAddress, Holding> held;
 
-    /** Stays set, because keepalived takes its addresses away when it stops. */
-    private boolean hasSpokenVrrp;
+    /** Never reset, because keepalived removes its addresses when it stops. */
+    private boolean hasSeenVrrp;
 
     private boolean areRolesStale;
 
     /**
      * @param speaksVrrp whether a VRRP daemon runs on this host
-     * @param unanswered those of some addresses for which no neighbour answers
+     * @param unanswered selects the addresses for which no neighbour answers
      */
     public MissingVips(
             BooleanSupplier speaksVrrp,
@@ -64,11 +64,11 @@ public final class MissingVips {
                 && snapshot.settings()
                         .filter(settings -> settings.bgp().enabled())
                         .isPresent()) {
-            return List.of(); // routers lead all of them here
+            return List.of(); // all VIPs are routed to this host
         }
         boolean speaks = speaksVrrp.getAsBoolean();
-        hasSpokenVrrp |= speaks;
-        areRolesStale = hasSpokenVrrp
+        hasSeenVrrp |= speaks;
+        areRolesStale = hasSeenVrrp
                 && !speaks
                 && reported.values().stream()
                         .anyMatch(role -> role instanceof VipRole.Master || role instanceof VipRole.Backup);
@@ -103,12 +103,12 @@ public final class MissingVips {
                             outages.add(new Outage(Kind.VIP_MISSING, vip.toString(), UnansweredAddresses.text(vip))));
         }
         Map<IpAddress, Holding> lasting = new TreeMap<>(held);
-        lasting.keySet().removeIf(vip -> !host.isOnLink(vip)); // it may be routed by now
+        lasting.keySet().removeIf(vip -> !host.isOnLink(vip)); // an off-link VIP may be routed after a restart
         stored.write(lasting);
         return outages;
     }
 
-    /** Whether keepalived was gone at the last look, without having reported that it stops. */
+    /** Returns a warning if keepalived had exited at the last poll without reporting STOP. */
     public Optional<String> silentEnd() {
         return Optional.of("keepalived has ended without a report, so the roles are out of date"
                         + " and this host neither takes nor gives up a VIP: systemctl restart keepalived")
@@ -117,12 +117,12 @@ public final class MissingVips {
 
     /** Whether there is no sign of another host to which the VIPs could move. */
     private boolean isAlone(Settings settings) {
-        return !hasSpokenVrrp
+        return !hasSeenVrrp
                 && settings.control().vrrpNotifyFifo().isEmpty()
                 && !settings.control().cluster().enabled();
     }
 
-    /** Each with an interface of its listener. */
+    /** Each VIP with one interface of its listener. */
     private static Map<IpAddress, String> vips(Snapshot snapshot) {
         Map<IpAddress, String> vips = new TreeMap<>();
         HostListeners.resolved(snapshot.proxies().stream().map(Snapshot.ProxyStatus::proxy))

@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks each source once a second what is wrong now. An outage begins when its source has named it for the patience of
- * its kind, and ends when the source no longer does. Both are logged.
+ * Polls each source of outages once a second. An outage begins when its source has reported it for {@link
+ * Kind#patience}, and ends when the source stops reporting it. Both events are logged.
  */
 public final class OutageWatch implements AutoCloseable {
 
@@ -34,13 +34,13 @@ public final class OutageWatch implements AutoCloseable {
     private volatile List<Seen> begun = List.of();
     private Consumer<List<Outage>> listener = _ -> {};
 
-    /** @param seen the last answer, by subject */
+    /** @param seen the outages of the last poll, by subject */
     private record Source(Supplier<List<Outage>> outages, Map<String, Seen> seen) {}
 
-    /** @param first when its source named it first */
+    /** @param first when the source first reported the outage */
     private record Seen(Outage outage, long first, boolean hasBegun) {}
 
-    /** @param clock nanoseconds */
+    /** @param clock the time in nanoseconds */
     public OutageWatch(LongSupplier clock) {
         this.clock = clock;
         this.failures = new LogPause(Duration.ofMinutes(1), clock);
@@ -52,7 +52,7 @@ public final class OutageWatch implements AutoCloseable {
         return this;
     }
 
-    /** For a kind of which there can be only one outage. */
+    /** Adds a source that reports at most one outage. */
     public OutageWatch addSingle(Kind kind, Supplier<Optional<String>> text) {
         return add(
                 kind,
@@ -60,7 +60,7 @@ public final class OutageWatch implements AutoCloseable {
                         .toList());
     }
 
-    /** @param consumer gets the present outages after each look */
+    /** @param consumer receives the current outages after each poll */
     public synchronized void afterLook(Consumer<List<Outage>> consumer) {
         listener = consumer;
     }
@@ -78,14 +78,14 @@ public final class OutageWatch implements AutoCloseable {
                 .toList();
     }
 
-    /** Asks all sources now. What a failing source said last stays. */
+    /** Polls all sources now. If a source throws, its previous outages stay. */
     public synchronized void look() {
         List<Seen> present = new ArrayList<>();
         sources.forEach((kind, source) -> {
             try {
                 update(source.seen(), source.outages().get());
             } catch (RuntimeException failed) { // such as too many open files
-                failures.write(more -> LOG.warn("cannot look for {}: {}{}", kind.word(), failed, more));
+                failures.write(more -> LOG.warn("cannot check for {}: {}{}", kind.word(), failed, more));
             }
             source.seen().values().stream().filter(Seen::hasBegun).forEach(present::add);
         });
@@ -114,7 +114,7 @@ public final class OutageWatch implements AutoCloseable {
                         Duration.ofNanos(now - ended.first()).toSeconds()));
     }
 
-    /** Waits for the thread, because sources read maps that are closed next. */
+    /** Waits for a running poll, because the sources read maps that are closed next. */
     @Override
     public void close() {
         scheduler.close();

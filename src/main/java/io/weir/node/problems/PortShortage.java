@@ -7,10 +7,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Finds that new connections are refused for lack of source ports. For one thread. */
+/** Detects that new connections are refused for lack of source ports. Not thread-safe. */
 public final class PortShortage {
 
-    /** A client repeats its SYN after some seconds, so a shortage shows only now and then. */
+    /**
+     * How long the outage lasts after a refusal. Clients retransmit a SYN only after seconds, so refusals are sporadic.
+     */
     private static final long LASTS_MS = 30_000;
 
     private final DataPathCounts counts;
@@ -21,7 +23,7 @@ public final class PortShortage {
         this.counts = counts;
     }
 
-    /** @param now milliseconds */
+    /** @param now the time in milliseconds */
     public Optional<String> find(Snapshot snapshot, long now) {
         if (snapshot.proxies().stream().noneMatch(status -> status.proxy().translatesSource())) {
             return Optional.empty();

@@ -18,10 +18,10 @@ public record VipOwnerRecord(LineFile file, boolean isResumed) {
 
     private static final String VERSION = "version 1";
 
-    /** @param masters the instances that were master, each with the time since when */
+    /** @param masters the VRRP instances that were master, each with the time at which it became master */
     record Holding(String interfaceName, Set<String> masters) {}
 
-    /** Without a file that can be read, a lost VIP counts as one that was never here. */
+    /** If the file is missing or damaged, a lost VIP is treated as one that this host never had. */
     Map<IpAddress, Holding> read() {
         Map<IpAddress, Holding> held = new HashMap<>();
         try {

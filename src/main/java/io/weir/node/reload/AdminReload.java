@@ -31,7 +31,7 @@ public record AdminReload(Reload reload, ConfigSource source) implements Managed
                 reading -> reload.runSent("sent to the admin API", reading));
     }
 
-    /** A caller may change everything but the files that this host reads and writes. */
+    /** Refuses changes to the paths of files that this host reads and writes. */
     private Wanted withOwnFiles(Wanted wanted) {
         Settings own = reload.running().settings();
         Map<String, String> moved = own.revisions()

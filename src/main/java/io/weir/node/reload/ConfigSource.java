@@ -12,10 +12,10 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /**
- * The configuration file of a node, which is read again at each reload.
+ * A node's configuration file, which is read again at each reload.
  *
- * @param statistics whether a flag of the command line switched statistics on; this overrides the file
- * @param completion adds what the node has from elsewhere
+ * @param statistics whether a command line flag enabled statistics, which overrides the file
+ * @param completion adds the parts of the configuration that come from revisions
  */
 public record ConfigSource(Path file, boolean statistics, UnaryOperator<Wanted> completion) {
 
@@ -25,9 +25,9 @@ public record ConfigSource(Path file, boolean statistics, UnaryOperator<Wanted> 
     }
 
     /**
-     * The file as it was read, and the configuration that it results in.
+     * A parsed file and the resulting configuration.
      *
-     * @param installer for a file of which only the node's own settings count
+     * @param installer applies the configuration; present only if just the node's own settings come from the file
      */
     public record Wanted(ConfigFile file, Desired desired, Optional<Consumer<Desired>> installer) {
 
@@ -41,7 +41,7 @@ public record ConfigSource(Path file, boolean statistics, UnaryOperator<Wanted> 
         }
     }
 
-    /** @throws io.weir.config.ConfigException with everything that is wrong */
+    /** @throws io.weir.config.ConfigException with all errors */
     public Wanted read() {
         requireRegular();
         Wanted wanted = Wanted.of(NodeFile.read(file));

@@ -24,7 +24,7 @@ public final class ConfigWatch implements AutoCloseable {
     private final FileChanges changes = new FileChanges();
     private final Scheduler scheduler = new Scheduler();
 
-    // Owned by the thread once it runs.
+    // Used only by the background task after start().
     private PathResolution path;
     private Optional<ByteBuffer> last;
     private boolean mustReadAgain;
@@ -85,7 +85,7 @@ public final class ConfigWatch implements AutoCloseable {
      */
     private Optional<ByteBuffer> content() {
         try (InputStream stream = Files.newInputStream(file)) {
-            // What is longer is refused, whatever follows.
+            // A longer file is refused anyway, so the rest does not matter.
             return Optional.of(ByteBuffer.wrap(stream.readNBytes(ConfigFile.MAX_BYTES + 1)))
                     .filter(ByteBuffer::hasRemaining);
         } catch (IOException absent) {

@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 
-/** The secrets of a configuration. Callers of the admin API are not shown them, and need not send them. */
+/** Hides a configuration's secrets from admin API callers, and restores them in the configurations that they send. */
 final class HiddenSecrets {
 
     private static final String KEY = "api-key";
@@ -18,7 +18,7 @@ final class HiddenSecrets {
 
     private HiddenSecrets() {}
 
-    /** The configuration without them. */
+    /** Returns the configuration without its secrets. */
     static Map<String, Object> hide(Map<String, Object> whole) {
         Map<String, Object> shown = new LinkedHashMap<>(whole);
         for (String path : Secrets.PATHS) {
@@ -30,15 +30,15 @@ final class HiddenSecrets {
     }
 
     /**
-     * Puts the secrets in force where a configuration has none: a caller who sends back what he was shown wants to keep them. To
-     * remove one, he sends null.
+     * Fills in missing secrets from the running configuration, so that a caller can send back a configuration that it
+     * received. To remove a secret, the caller sends null.
      */
     static Object keep(Object tree, Desired running) {
         Map<String, Object> known = ConfigTree.of(running);
         return complete(tree, path -> find(known, List.of(path.split("\\."))));
     }
 
-    /** @param secret the value for a path; empty: none */
+    /** @param secret returns the secret for a path, if there is one */
     static Object complete(Object tree, Function<String, Optional<Object>> secret) {
         Object whole = tree;
         for (String path : Secrets.PATHS) {
@@ -54,7 +54,7 @@ final class HiddenSecrets {
         return whole;
     }
 
-    /** Changes a copy of the section that has the last key of a path, if there is such a section. */
+    /** Returns a copy of the tree in which {@code change} was applied to the section that holds the path's last key. */
     private static Object change(Object tree, List<String> path, BiConsumer<Map<Object, Object>, String> change) {
         if (!(tree instanceof Map<?, ?> section)) {
             return tree;

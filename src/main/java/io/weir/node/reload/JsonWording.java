@@ -6,15 +6,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Messages about a configuration, for callers who sent JSON. The rules are written for the file: {@code write :tcp} becomes {@code
- * write "tcp"}, and {@code {:ip "10.0.0.1" :port 80}} becomes {@code {"ip": "10.0.0.1", "port": 80}}.
+ * Rewrites configuration error messages from EDN to JSON syntax, for callers that sent JSON. {@code write :tcp} becomes
+ * {@code write "tcp"}, and {@code {:ip "10.0.0.1" :port 80}} becomes {@code {"ip": "10.0.0.1", "port": 80}}.
  */
 final class JsonWording {
 
     private static final Pattern MAP = Pattern.compile("\\{(:(?:[^{}]|\\{…})*)}");
     private static final Pattern FORM = Pattern.compile("\"[^\"]*\"|\\[[^\\]]*]|\\S+");
 
-    /** A keyword that is not inside a string, which may quote what the caller sent. */
+    /** Matches a string or a keyword. Strings are left unchanged, because they may quote the caller's input. */
     private static final Pattern KEYWORD = Pattern.compile("\"[^\"]*\"|(?<![\\w:]):([a-z][a-z0-9-]*)");
 
     private JsonWording() {}

@@ -7,7 +7,7 @@ import io.weir.model.ControlPlane;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** The admin API and metrics listeners of a node. A reload can change them. For one thread at a time. */
+/** A node's admin API and metrics servers, which a reload can change. Not thread-safe. */
 public final class ManagementServers implements AutoCloseable {
 
     private static final ControlPlane.Metrics NONE = ControlPlane.Metrics.DEFAULT;
@@ -18,7 +18,7 @@ public final class ManagementServers implements AutoCloseable {
     private Optional<MetricsServer> metrics = Optional.empty();
     private ControlPlane.Metrics metricsSettings = NONE;
 
-    /** A change of settings that is possible. The caller runs either {@code commit} or {@code undo}. */
+    /** A validated change of settings. The caller runs either {@code commit} or {@code undo}. */
     record PreparedChange(Runnable commit, Runnable undo) {}
 
     /**

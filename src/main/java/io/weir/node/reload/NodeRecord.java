@@ -19,8 +19,8 @@ import java.util.Properties;
 import java.util.stream.Stream;
 
 /**
- * A file by which the command line finds the node of a configuration file that has errors now, or that its user may not read. It has
- * the path of that file and the node's location, but no key, so everyone may read it.
+ * A file that lets the command line find a running node whose configuration file is invalid or unreadable. It has that
+ * file's path and the node's location. It contains no key, so everyone may read it.
  */
 public final class NodeRecord {
 
@@ -33,7 +33,7 @@ public final class NodeRecord {
         return reloadRecord.resolveSibling(reloadRecord.getFileName() + SUFFIX);
     }
 
-    /** Records that a node runs a configuration file, or none. The node runs also if that fails. */
+    /** Records which configuration file a node runs, if any. A write error is only logged. */
     public static void write(Optional<Path> source, NodeLocation node) {
         AdminApi admin = node.adminApi();
         Properties values = new Properties();
@@ -69,7 +69,7 @@ public final class NodeRecord {
         return Optional.ofNullable(values.getProperty(name)).map(Path::of);
     }
 
-    /** The running node that was started with a file; else what can be made of the file. */
+    /** Finds the running node that was started with a file. Falls back to the readable parts of the file. */
     public static Optional<NodeLocation> find(Path source) {
         Optional<NodeLocation> written = DamagedFile.location(source);
         Optional<String> key = written.flatMap(node -> node.adminApi().apiKey());
@@ -108,7 +108,7 @@ public final class NodeRecord {
         }
     }
 
-    /** With the keys of the last reload, for those who may read them: root and the node's user. */
+    /** Adds the keys from the last reload, if this user may read them (root or the node's user). */
     private static NodeLocation reloaded(NodeLocation node) {
         try {
             return NodeLocation.of(

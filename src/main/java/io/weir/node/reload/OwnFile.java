@@ -21,7 +21,10 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Completes the file of a node with revisions, from which a reload takes only the node's own settings and the files of lists. */
+/**
+ * Completes the configuration file of a node with revisions. A reload takes only the node's own settings and the client
+ * list files from it, and the rest from the current revision.
+ */
 public final class OwnFile implements UnaryOperator<Wanted> {
 
     private static final Logger LOG = LoggerFactory.getLogger(OwnFile.class);
@@ -35,19 +38,19 @@ public final class OwnFile implements UnaryOperator<Wanted> {
     private final Consumer<Desired> installer;
     private volatile Desired known;
 
-    /** @param known the file at the start */
+    /** @param known the file's content at the start */
     public OwnFile(RevisionService revisions, Consumer<Desired> installer, Desired known) {
         this.revisions = revisions;
         this.installer = installer;
         this.known = known;
     }
 
-    /** @throws io.weir.config.ConfigException if somebody has changed the shared part of the file, which would do nothing */
+    /** @throws io.weir.config.ConfigException if the shared part of the file was edited, which would have no effect */
     @Override
     public Wanted apply(Wanted read) {
         Desired file = read.desired();
         if (!file.settings().revisions()) {
-            return read; // which is refused, because that needs a restart
+            return read; // the reload refuses this, because disabling revisions needs a restart
         }
         ListUpdate lists = revisions.readLists();
         Desired whole = revisions.completed(file, lists);
@@ -73,7 +76,10 @@ public final class OwnFile implements UnaryOperator<Wanted> {
         lists.ignored().forEach(LOG::warn);
     }
 
-    /** Whether the shared part of a file was edited: it is not unchanged, not equal to the running revision, and not omitted. */
+    /**
+     * Whether the file's shared part was edited: it is not empty, and differs from both the last file and the running
+     * revision.
+     */
     static boolean hasSharedEdits(Desired file, Desired known, Desired served) {
         return Stream.of(known, served, new Desired(List.of(), Settings.DEFAULT))
                 .noneMatch(other -> SharedText.isSame(file, other));
@@ -84,7 +90,8 @@ public final class OwnFile implements UnaryOperator<Wanted> {
         for (int attempt = 1; !lists.changed().isEmpty(); attempt++) {
             long began = System.nanoTime();
             try {
-                // A revision of an earlier version does not store its lists, so a rollback could not bring them back.
+                // A revision of an earlier version does not store its lists. Store them first, so that a rollback can
+                // restore them.
                 Author.as("weir reload", () -> revisions.replaceLists(ListUpdate.NONE));
                 Author.as("weir reload", () -> revisions.replaceLists(lists));
                 return;

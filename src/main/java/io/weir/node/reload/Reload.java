@@ -35,7 +35,7 @@ public final class Reload {
 
     private static final Logger LOG = LoggerFactory.getLogger(Reload.class);
 
-    /** The log lists this many changes; of the others it gives only the number. */
+    /** The maximum number of changes that the log lists individually. */
     private static final int MAX_LISTED = 50;
 
     private final Operations operations;
@@ -48,9 +48,9 @@ public final class Reload {
     private final UnsavedChanges unsaved = new UnsavedChanges(this::running);
 
     /**
-     * @param unresolved returns those of some host names that have no known address
-     * @param clusters reads the files of the cluster settings again
-     * @param ended runs after each reload, before anybody learns its result; must not throw
+     * @param unresolved selects the host names that have no known address
+     * @param clusters rereads the files that the cluster settings name
+     * @param ended runs after each reload, before its result is published; must not throw
      */
     public Reload(
             Operations operations,
@@ -94,7 +94,7 @@ public final class Reload {
         try {
             Wanted wanted = reading.get();
             unsaved.reloading(true);
-            List<Change> changes = carryOut(wanted);
+            List<Change> changes = apply(wanted);
             record.recordConfiguration(wanted.desired());
             wanted.file().path().ifPresent(_ -> {
                 unsaved.read(wanted.desired());
@@ -130,7 +130,7 @@ public final class Reload {
         count.accept(result, reasons);
         ended.run();
         record.fail(result, reasons);
-        LOG.error("reload ({}): {}; what ran before goes on", why, result.word());
+        LOG.error("reload ({}): {}; the previous configuration stays in effect", why, result.word());
         reasons.forEach(line -> LOG.error("  {}", line));
     }
 
@@ -143,7 +143,7 @@ public final class Reload {
         return Changes.between(running(), wanted.desired());
     }
 
-    private List<Change> carryOut(Wanted wanted) {
+    private List<Change> apply(Wanted wanted) {
         Desired running = running();
         List<Change> changes = Changes.between(running, wanted.desired());
         requireNoRestart(wanted, changes);
@@ -181,7 +181,7 @@ public final class Reload {
         refuse(wanted, wrong);
     }
 
-    /** Only new host names need an address. Names that are in use keep their addresses or wait for one. */
+    /** Only new host names must resolve. Names that are in use keep their addresses or wait for one. */
     private void requireNames(Wanted wanted, Desired running) {
         Set<String> newHosts = new HashSet<>();
         wanted.desired().proxies().stream().flatMap(Proxy::requiredHosts).forEach(newHosts::add);

@@ -25,7 +25,7 @@ public final class ReloadRecord {
     /**
      * The content of the file.
      *
-     * @param result empty while the reload runs
+     * @param result the result; empty while the reload runs
      */
     public record Entry(long number, Optional<Result> result, List<String> lines) {
 
@@ -68,10 +68,7 @@ public final class ReloadRecord {
         write(result.word(), reasons);
     }
 
-    /**
-     * Columns with tabs between them. A value contains no tab and is never empty, so an empty column means that there
-     * is none.
-     */
+    /** Tab-separated columns. A value has no tab and is never empty, so an empty column means an absent value. */
     private static String text(Change change) {
         return String.join(
                 "\t",
@@ -90,7 +87,7 @@ public final class ReloadRecord {
                 Boolean.parseBoolean(columns[3]));
     }
 
-    /** Records the configuration that applies from now on, for processes that cannot ask the node. */
+    /** Records the current configuration, for processes that cannot query the node. */
     public void recordConfiguration(Desired desired) {
         write(configuration(file), List.of(ConfigText.compact(desired)));
     }
@@ -100,7 +97,9 @@ public final class ReloadRecord {
         return record.resolveSibling(record.getFileName() + ".edn");
     }
 
-    /** Records the content of the node's file, if revisions make it differ from the configuration that applies. */
+    /**
+     * Records the content of the node's file if revisions are enabled, because it then differs from the configuration.
+     */
     public void recordOwnFile(Desired content) {
         if (content.settings().revisions()) {
             write(ownFile(file), List.of(ConfigText.compact(content)));
@@ -124,8 +123,8 @@ public final class ReloadRecord {
     }
 
     /**
-     * A reload does not fail if the record cannot be written. Only the owner may read the file: the configuration can
-     * contain a key.
+     * A write error does not fail the reload. Only the owner may read the file, because a configuration can contain a
+     * key.
      */
     private static void write(Path file, List<String> lines) {
         RuntimeFile.RELOAD.at(file).tryWrite(lines, "'weir reload' and 'weir diff' may miss this reload");

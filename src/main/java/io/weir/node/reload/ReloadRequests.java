@@ -7,8 +7,8 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Runs reloads on a thread of its own, for callers that do not wait. All requests that arrive during a reload are
- * served by one more reload. It starts after the last of them, so it sees the same file as they did.
+ * Runs reloads on a separate thread, for callers that do not wait. All requests that arrive during a reload are merged
+ * into one more reload. It starts after the last of them, so it sees their changes to the file.
  */
 public final class ReloadRequests implements AutoCloseable {
 
@@ -20,7 +20,7 @@ public final class ReloadRequests implements AutoCloseable {
             Thread.ofPlatform().name("weir-reload").daemon().unstarted(this::run);
     private boolean closed;
 
-    /** @param reload gets the reasons; must not throw */
+    /** @param reload receives the reasons for the reload; must not throw */
     public ReloadRequests(Consumer<String> reload) {
         this.reload = reload;
     }
@@ -55,7 +55,7 @@ public final class ReloadRequests implements AutoCloseable {
         return taken;
     }
 
-    /** Waits until a running reload ends, but not for ever: the file may be on a disk that hangs. */
+    /** Waits for a running reload, with a timeout because the file's disk may hang. */
     @Override
     public void close() {
         synchronized (this) {

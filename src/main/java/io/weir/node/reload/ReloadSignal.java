@@ -57,7 +57,7 @@ public final class ReloadSignal {
             TimeUnit.MILLISECONDS.sleep(POLL_MS);
         }
         throw new IllegalStateException("weir (process " + node.get().pid()
-                + ") was told to reload, and has not said in " + TIMEOUT.toSeconds() + " s how that went: see its log");
+                + ") has not reported the result of the reload within " + TIMEOUT.toSeconds() + " s: see its log");
     }
 
     /** Whether a line of the process's status in proc(5) matches. */

@@ -19,22 +19,22 @@ import java.util.Optional;
  */
 public record RunningConfig(Desired desired, boolean showsSecrets) {
 
-    /** As valid as a real one. */
+    /** A placeholder that is valid as a secret. */
     private static final String NOT_SHOWN = "not-shown-by-the-admin-api";
 
-    /** From the answer of the admin API. */
+    /** Parses the admin API's response. */
     public static RunningConfig fromAdminApi(Map<?, ?> tree) {
         Object whole = HiddenSecrets.complete(tree, _ -> Optional.of(NOT_SHOWN));
         return new RunningConfig(ConfigParts.file(whole).desired(), false);
     }
 
-    /** From the record that the node on a pin path keeps. */
+    /** Reads the configuration that the node on a pin path has recorded. */
     public static RunningConfig fromRecord(Path pinPath) {
         return new RunningConfig(ConfigFile.loadWritten(ReloadRecord.configuration(ReloadRecord.of(pinPath))), true);
     }
 
     public List<Change> changesTo(Desired wanted) {
-        // The read-only key is not shown the arguments of programs, so they cannot be compared.
+        // The admin API hides command arguments from the read-only key, so they cannot be compared.
         Map<String, List<String>> commands =
                 new LinkedHashMap<>(wanted.settings().commands());
         commands.replaceAll((name, words) -> {

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** The changes by an API that are not in the node's file, and that the next reload or start undoes. Revisions have none. */
+/**
+ * Tracks API changes that are not in the node's file, and that the next reload or start would undo. A node with
+ * revisions has none.
+ */
 public final class UnsavedChanges {
 
     private final Supplier<Desired> running;
@@ -22,18 +25,18 @@ public final class UnsavedChanges {
         this.running = running;
     }
 
-    /** The file has been applied. */
+    /** Records the configuration of a file that was applied. */
     public synchronized void read(Desired desired) {
         file = Optional.of(desired).filter(_ -> !desired.settings().revisions());
         compared = Optional.empty();
     }
 
-    /** While a file is being applied, the node differs from the last one by no API's doing. */
+    /** Suspends the comparison during a reload, when differences do not come from an API. */
     synchronized void reloading(boolean now) {
         isReloading = now;
     }
 
-    /** From the running configuration to the file; empty if the node has no such file. */
+    /** The changes from the running configuration to the file; empty if the node has no file or uses revisions. */
     public synchronized Optional<List<Change>> toFile() {
         Desired present = running.get();
         if (!isReloading && file.isPresent() && !compared.equals(Optional.of(present))) {

@@ -34,9 +34,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out what a version that stored nothing knew of its targets, from the tables that it has left. A target with slots was
- * healthy. A target without any is checked once: if it fails, it was unhealthy. Otherwise the operator had taken it out, and it
- * stays drained. The tables do not tell a drain from forced health or an open circuit.
+ * Reconstructs the state of targets from the pinned tables of a version that had no state files. A target with slots
+ * was healthy. A target without slots is checked once: if the check fails, it was unhealthy. Otherwise the operator had
+ * removed it, and it stays drained. The tables cannot distinguish a drain from forced health or an open circuit.
  */
 final class InheritedWeights {
 
@@ -44,7 +44,11 @@ final class InheritedWeights {
 
     private InheritedWeights() {}
 
-    /** Adds to the state whatever keeps the shares as the tables have them. */
+    /**
+     * Adds the health and drains that keep the traffic shares as they are in the tables.
+     *
+     * @param checked the names of the proxies that have health checks
+     */
     static void explain(
             Image image,
             Desired desired,
@@ -85,7 +89,7 @@ final class InheritedWeights {
                                                         0),
                                                 now));
                         LOG.warn(
-                                "target {} got no connections from the earlier version, which has not stored why. It stays drained on this node: 'weir undrain {}' gives it its weight back",
+                                "target {} got no connections from the earlier version, which did not record the reason. It stays drained on this node: 'weir undrain {}' gives it its weight back",
                                 target,
                                 target.endpoint());
                     }
@@ -95,7 +99,9 @@ final class InheritedWeights {
         }
     }
 
-    /** Notes the targets that have slots as healthy, and returns those for whose lack of slots the state has no reason. */
+    /**
+     * Marks targets with slots as healthy. Returns the targets without slots that the stored state does not explain.
+     */
     private static Map<ProxyTarget, Probe> takenOut(
             Image image, Desired desired, Function<String, List<IpAddress>> addresses, StoredState state, long now) {
         Observed names = Observed.NOTHING.withNames(desired.proxies().stream()
@@ -131,7 +137,7 @@ final class InheritedWeights {
     /**
      * The endpoints with slots in any group of a proxy; empty if the tables do not have its listener.
      *
-     * @param indices the targets of the slices that were read so far, which proxies may share
+     * @param indices a cache of each slice's targets, because proxies may share slices
      */
     private static Optional<Set<Endpoint>> served(Image image, Proxy proxy, Map<Image.Slice, BitSet> indices) {
         Set<Integer> numbers = new HashSet<>();

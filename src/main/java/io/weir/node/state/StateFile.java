@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file of {@link StateLines}, which is replaced as a whole. Three lines come before them: {@code weir-state} with the version,
- * and the two of {@link Origin}. The last line is {@code end}, so that a file that was cut off is not taken for complete.
+ * A file of {@link StateLines}, which is replaced atomically. The header has three lines: {@code weir-state} with the
+ * version, and the two lines of {@link Origin}. The last line is {@code end}, which reveals a truncated file.
  */
 final class StateFile {
 
@@ -28,11 +28,11 @@ final class StateFile {
     private static final int MAX_BYTES = 256 << 20;
 
     /**
-     * The load balancer that a process belongs to.
+     * Identifies the load balancer that a process belongs to.
      *
-     * @param boot the kernel's id of this run of the host
-     * @param configuration the path of its file; empty without one
-     * @param isAdopted whether the process has found a data path under its pin path
+     * @param boot the kernel's boot id
+     * @param configuration the path of the configuration file; empty if there is none
+     * @param isAdopted whether the process found a data path under its pin path
      */
     record Origin(String boot, String configuration, boolean isAdopted) {
 
@@ -41,8 +41,8 @@ final class StateFile {
         }
 
         /**
-         * A data path that is gone without a reboot was taken off on purpose. The next one under its pin path is the same load
-         * balancer only if it has the same configuration file.
+         * A data path that disappeared without a reboot was detached on purpose. The next one under its pin path is the
+         * same load balancer only if it has the same configuration file.
          */
         boolean continues(List<String> earlier) {
             boolean isRebooted = !earlier.getFirst().equals(lines().getFirst());
@@ -55,7 +55,7 @@ final class StateFile {
     private final Origin origin;
     private final StateLines format;
 
-    /** What the file is known to hold of this process; empty if it has not been written. */
+    /** The state that this process last wrote; empty before the first write and after a failure. */
     private Optional<StoredState> written = Optional.empty();
 
     private volatile Optional<String> loss = Optional.empty();
@@ -76,7 +76,10 @@ final class StateFile {
         return Files.exists(path, LinkOption.NOFOLLOW_LINKS);
     }
 
-    /** Reads all or nothing. A file that cannot be read does not stop the start, because a node without it still serves. */
+    /**
+     * Reads all of the state or none. An unreadable file does not prevent the start, because the node can serve without
+     * it.
+     */
     StoredState read() {
         try {
             return file.read().map(text -> parse(text.lines().toList())).orElseGet(StoredState::empty);
@@ -98,7 +101,7 @@ final class StateFile {
         }
         StoredState state = StoredState.empty();
         if (!origin.continues(lines.subList(1, HEAD_LINES))) {
-            LOG.info("{} is not restored: it belongs to another load balancer, whose data path was taken off", path);
+            LOG.info("{} is not restored: it belongs to another load balancer, whose data path was detached", path);
             return state;
         }
         for (int i = HEAD_LINES; i < lines.size() - 1; i++) {
@@ -119,7 +122,7 @@ final class StateFile {
         return ": repeat the drains and overrides that " + aside() + " lists, then remove that file";
     }
 
-    /** Keeps the file from being overwritten, and says what the operator must do. */
+    /** Renames an unreadable file so that it is not overwritten, and returns advice for the operator. */
     private String setAside() {
         try {
             OwnFiles.require(path.resolveSibling("."));
@@ -130,7 +133,7 @@ final class StateFile {
         }
     }
 
-    /** Writes the state if it has changed. After a failure the file is as it was, and the next call tries again. */
+    /** Writes the state if it has changed. After a failure the file is unchanged, and the next call retries. */
     void write(StoredState state) {
         if (written.filter(state::equals).isPresent() && exists()) {
             return;
@@ -151,24 +154,27 @@ final class StateFile {
         }
     }
 
-    /** Nothing is left to store, and no file has an earlier state. */
-    void needless() {
+    /** Clears a write failure, when there is nothing to store and no file. */
+    void clearFailure() {
         failure = Optional.empty();
     }
 
-    /** Why the file does not hold the state, or why its earlier content was lost, until the operator has seen to that. */
+    /**
+     * Why the last write failed, or why earlier state was lost. A loss is reported until the operator removes the
+     * renamed file.
+     */
     Optional<String> trouble() {
         return failure.or(() -> Files.exists(aside(), LinkOption.NOFOLLOW_LINKS)
                 ? loss.or(() -> Optional.of("an earlier start could not read " + path + repeat()))
                 : Optional.empty());
     }
 
-    /** Why the file does not hold the state. */
+    /** Why the last write failed. */
     Optional<String> failure() {
         return failure;
     }
 
-    /** Why nothing was read from a file that exists. */
+    /** Why an existing file could not be read. */
     Optional<String> loss() {
         return loss;
     }

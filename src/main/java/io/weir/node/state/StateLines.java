@@ -40,8 +40,8 @@ import java.util.StringJoiner;
  * recovery TARGET TIME
  * </pre>
  *
- * @param offset the wall clock minus the engine's clock. It is taken once, so that the same state always has the same lines
- * @param started on the engine's clock. No time that is read is later, even if the wall clock was set back
+ * @param offset the wall clock minus the engine's clock. It is read once, so that equal states give equal lines
+ * @param started the start time on the engine's clock. Later times in a file are reduced to it
  */
 record StateLines(long offset, long started) {
 
@@ -121,7 +121,7 @@ record StateLines(long offset, long started) {
         return healthy ? "up" : "down";
     }
 
-    /** An error may quote a target's answer, which must not begin a line of its own. */
+    /** Replaces line breaks, because an error text may quote a target's response. */
     private static String line(Object... words) {
         StringJoiner line = new StringJoiner(" ");
         for (Object word : words) {
@@ -132,7 +132,7 @@ record StateLines(long offset, long started) {
         return line.toString().replace('\n', ' ').replace('\r', ' ');
     }
 
-    /** @throws IllegalArgumentException if it is no line of {@link #write} */
+    /** @throws IllegalArgumentException if the line is malformed */
     void read(String line, StoredState into) {
         Words words = new Words(line);
         switch (words.next()) {
@@ -149,7 +149,7 @@ record StateLines(long offset, long started) {
             case "shared-circuit" -> add(into, words.target(), sharedCircuit(words));
             case "health" -> into.health().put(words.target(), health(words));
             case "recovery" -> into.backSince().put(words.target(), time(words));
-            default -> throw new IllegalArgumentException("no line begins so");
+            default -> throw new IllegalArgumentException("unknown line type");
         }
         if (words.hasNext()) {
             throw new IllegalArgumentException("it has too many words");
@@ -170,7 +170,7 @@ record StateLines(long offset, long started) {
         };
     }
 
-    /** A trial begins again, because the outcomes of its connections were not counted while no process ran. */
+    /** A half-open trial restarts, because no process counted its connections' outcomes in the meantime. */
     private Circuit circuit(Words words) {
         long since = time(words);
         long usual = words.number();
@@ -180,7 +180,7 @@ record StateLines(long offset, long started) {
         }
         double share = Double.parseDouble(words.next());
         if (!(share > 0 && share <= 1)) {
-            throw new IllegalArgumentException("no share is " + share);
+            throw new IllegalArgumentException("invalid share " + share);
         }
         return new Circuit.HalfOpen(
                 new Trial(started, share, Sample.NONE, OptionalLong.empty(), OptionalLong.empty()), usual);

@@ -28,9 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores what a node knows of its targets and interfaces, and gives it to the next process before that writes its first weight.
- * The operator's decisions and the circuits are on disk. Health and recovery are under /run, which a reboot empties. A thread of
- * its own writes the files, so that a slow disk never delays the engine.
+ * Stores the state of a node's targets and interfaces, and restores it in the next process before the first weight is
+ * written. Operator decisions and circuits are on disk. Health and recovery are in /run, which a reboot clears. A
+ * separate thread writes the files, so that a slow disk never delays the engine.
  */
 public final class StateStore implements AutoCloseable {
 
@@ -38,11 +38,14 @@ public final class StateStore implements AutoCloseable {
 
     private static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
-    /** A command is answered after this time even if the disk hangs: it has taken effect. */
-    private static final Duration FLUSH_PATIENCE = Duration.ofSeconds(5);
+    /** A command returns after this time even if the disk hangs, because it has already taken effect. */
+    private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
 
-    /** The thread rests this many times as long as it has worked, which matters with thousands of targets. */
-    private static final int REST = 10;
+    /**
+     * After a write, the thread pauses this many times as long as the write took. That matters with thousands of
+     * targets.
+     */
+    private static final int PAUSE_FACTOR = 10;
 
     private final Engine engine;
     private final Optional<SharedFacts> cluster;
@@ -90,22 +93,22 @@ public final class StateStore implements AutoCloseable {
                 .orElse("");
     }
 
-    /** Without an id, no reboot is noticed, and the configuration file alone decides. */
+    /** Without a boot id, reboots go unnoticed, and only the configuration's path identifies the load balancer. */
     private static String bootId() {
         String id = KernelFile.text("/proc/sys/kernel/random/boot_id");
         return id.isEmpty() ? "unknown" : id;
     }
 
-    /** Whether the pinned data path was left by a version that stored nothing, so that its tables are the only record. */
+    /** Whether a version without state files left the pinned data path, so that its tables are the only record. */
     public boolean isInherited() {
         return isAdopted && !wasKept;
     }
 
     /**
-     * Gives the stored state to the engine and the cluster. Call it before the first configuration is applied.
+     * Restores the stored state in the engine and the cluster. Call it before the first configuration is applied.
      *
      * @param inherited the pinned tables, if {@link #isInherited}
-     * @param addresses of a host name
+     * @param addresses resolves a host name
      */
     public void restore(Desired desired, Optional<Image> inherited, Function<String, List<IpAddress>> addresses) {
         StoredState state = decisions.read();
@@ -121,7 +124,7 @@ public final class StateStore implements AutoCloseable {
                 .collect(Collectors.toSet());
         inherited.ifPresent(image -> InheritedWeights.explain(image, desired, checked, addresses, state, engine.now()));
         state.health().keySet().removeIf(target -> !checked.contains(target.proxy()));
-        // A new data path has sent nothing to a target yet, and must not begin because of an old result.
+        // A new data path must not send traffic to a target because of an old check result.
         state.health().values().removeIf(health -> !isAdopted && health.status() == HealthTrack.Status.HEALTHY);
         if (cluster.isEmpty()) {
             state.draining().clear();
@@ -130,8 +133,7 @@ public final class StateStore implements AutoCloseable {
         engine.tell(state.event());
         cluster.ifPresent(peers -> peers.restore(state.facts(), state.shareable(), state.draining()));
         if (!wasKept) {
-            observations.write(
-                    state); // if this process dies early, the next one must not take its weights for inherited ones
+            observations.write(state); // if this process dies early, the next must not treat its weights as inherited
         }
     }
 
@@ -148,7 +150,7 @@ public final class StateStore implements AutoCloseable {
             do {
                 long began = System.nanoTime();
                 store();
-                rest = Math.min(REST * (System.nanoTime() - began), MAX_WAIT.toNanos());
+                rest = Math.min(PAUSE_FACTOR * (System.nanoTime() - began), MAX_WAIT.toNanos());
                 seen = engine.awaitAfter(seen.generation(), MAX_WAIT);
             } while (!closed.await(rest, TimeUnit.NANOSECONDS) && !engine.isClosed());
         } catch (InterruptedException interrupted) {
@@ -167,43 +169,45 @@ public final class StateStore implements AutoCloseable {
         inheritedDrains.retainAll(decided.drains().keySet());
         decided.inherited().addAll(inheritedDrains);
         if (decided.equals(StoredState.empty()) && !decisions.exists()) {
-            decisions.needless(); // a node that has nothing to keep needs no directory that it can write to
+            decisions.clearFailure(); // a node with nothing to store needs no writable directory
         } else {
             decisions.write(decided);
         }
-        // This comes last, because until now this file may have held the only copy of inherited drains.
+        // Write this file last: until now it may have held the only copy of inherited drains.
         observations.write(StoredState.observations(state));
     }
 
-    /** Returns when the present state is stored, or cannot be; {@link #trouble} says so then. */
+    /** Returns when the current state is stored, or when that has failed; see {@link #trouble}. */
     public void flush() {
-        inTime(this::store);
+        runWithTimeout(this::store);
     }
 
-    /** An interrupt of the caller would close the file in the middle of a write, so another thread does the work. */
-    private static void inTime(Runnable work) {
+    /**
+     * Runs the work on another thread, because interrupting the caller would close the file in the middle of a write.
+     */
+    private static void runWithTimeout(Runnable work) {
         try {
-            if (!Thread.ofVirtual().name("weir-state-flush").start(work).join(FLUSH_PATIENCE)) {
-                LOG.warn("the last change is not stored after {} s: look at the disk", FLUSH_PATIENCE.toSeconds());
+            if (!Thread.ofVirtual().name("weir-state-flush").start(work).join(FLUSH_TIMEOUT)) {
+                LOG.warn("the last change is not stored after {} s: check the disk", FLUSH_TIMEOUT.toSeconds());
             }
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
     }
 
-    /** Why a restart would forget something, or why this one has. */
+    /** Why state would be lost at a restart, or was lost at this start. */
     public Optional<String> trouble() {
         return decisions.trouble().or(observations::failure);
     }
 
-    /** Stores the last state. After a failed start it leaves the files as they were. */
+    /** Stores the final state. After a failed start, leaves the files as they were. */
     @Override
     public void close() {
         closed.countDown();
         if (!isStarted && !wasKept) {
             observations.file().remove();
         }
-        inTime(this::storeLast);
+        runWithTimeout(this::storeLast);
     }
 
     private synchronized void storeLast() {

@@ -19,14 +19,14 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * What a node hands on to its next process. Times are milliseconds of the engine's clock.
+ * The state that a node passes to its next process. Times are milliseconds of the engine's clock.
  *
  * @param health the results of this node's own checks
- * @param backSince when the recovery of each target began
- * @param interfaces those that the operator has attached (true) or detached (false)
- * @param facts the cluster's, with the times by which peers decide what is newer
- * @param draining the peers whose connections drains wait for
- * @param inherited the targets whose drains {@link InheritedWeights} has guessed; peers are never told of them
+ * @param backSince when each target's recovery began
+ * @param interfaces the interfaces that the operator has attached (true) or detached (false)
+ * @param facts the cluster's shared facts, with their timestamps
+ * @param draining the peers whose connections the drains wait for
+ * @param inherited the targets whose drains {@link InheritedWeights} has guessed, which are never sent to peers
  */
 record StoredState(
         Map<ProxyTarget, Drain> drains,
@@ -39,7 +39,7 @@ record StoredState(
         Map<ProxyTarget, HealthStatus> health,
         Map<ProxyTarget, Long> backSince) {
 
-    /** Nothing, in maps that can be filled. */
+    /** Returns an empty state with mutable collections. */
     static StoredState empty() {
         return new StoredState(
                 new TreeMap<>(),
@@ -53,7 +53,7 @@ record StoredState(
                 new HashMap<>());
     }
 
-    /** The part that outlives a reboot. */
+    /** The part that survives a reboot. */
     static StoredState decisions(State state, Map<FactKey, SharedFact> facts) {
         StoredState stored = empty();
         stored.drains.putAll(state.conditions().drains());
@@ -72,7 +72,7 @@ record StoredState(
         return stored;
     }
 
-    /** The part that is too old after a reboot. */
+    /** The part that is stale after a reboot. */
     static StoredState observations(State state) {
         StoredState stored = empty();
         stored.health.putAll(state.checks().own());
@@ -93,12 +93,12 @@ record StoredState(
         backSince.putAll(other.backSince);
     }
 
-    /** Whether a decision is known that may keep the target out. */
+    /** Whether a drain, forced health or circuit may explain why the target gets no traffic. */
     boolean explains(ProxyTarget target) {
         return drains.containsKey(target) || forced.containsKey(target) || circuits.containsKey(target);
     }
 
-    /** The decisions that peers may be told of. */
+    /** The conditions that may be sent to peers, which excludes guessed drains. */
     Conditions shareable() {
         Map<ProxyTarget, Drain> certain = new HashMap<>(drains);
         certain.keySet()

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A load balancer and another router, both between the clients' network and a host whose addresses have different routes. */
+/**
+ * A load balancer and another router connect the clients' network to a backend host. Each address of that host has
+ * different routes.
+ */
 @LabTest
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DoctorBackendsTest {
@@ -72,7 +75,7 @@ class DoctorBackendsTest {
     }
 
     @Test
-    void answers_through_another_router_are_seen_although_they_reach_this_host() throws Exception {
+    void replies_through_another_router_are_reported_although_they_reach_this_host() throws Exception {
         try (ServerSocket _ = NetworkNamespace.run(hosts.path("web"), () -> new ServerSocket(80))) {
             assertThat(examine("tcp", ALONE, "10.0.0.1", "10.0.0.2", "10.0.0.3"))
                     .endsWith(
@@ -84,7 +87,7 @@ class DoctorBackendsTest {
     }
 
     @Test
-    void the_same_holds_for_udp_and_ipv6() throws Exception {
+    void the_return_route_is_also_checked_for_udp_and_ipv6() throws Exception {
         assertThat(examine("udp", ALONE, "2001:db8:1::1"))
                 .singleElement()
                 .asString()
@@ -97,7 +100,7 @@ class DoctorBackendsTest {
     }
 
     @Test
-    void a_backup_expects_no_answers_and_misses_absent_hosts() throws Exception {
+    void a_backup_reports_replies_through_itself_and_unreachable_backends() throws Exception {
         Vrrp backup = new Vrrp(true, Map.of("clients", new VipRole.Backup(0)));
         assertThat(examine("udp", backup, "10.0.0.1", "10.0.0.2", "10.0.0.9", "10.9.0.1"))
                 .containsExactly(

@@ -33,7 +33,7 @@ class DoctorTest {
     }
 
     @Test
-    void a_backend_without_a_port_is_asked_on_that_of_its_check() throws IOException {
+    void a_backend_without_a_port_is_tested_on_its_health_check_port() throws IOException {
         try (ServerSocket backend = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             int port = backend.getLocalPort();
             assertThat(examine("""
@@ -44,7 +44,7 @@ class DoctorTest {
     }
 
     @Test
-    void a_user_without_rights_is_told_so_and_hears_nothing_of_what_is_hidden() throws IOException {
+    void an_unprivileged_user_gets_a_warning_and_no_data_path_findings() throws IOException {
         try (ServerSocket backend = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             List<Finding> findings = examine("""
                     {:name "web" :listen {:interfaces ["lo"] :port 80}
@@ -57,7 +57,7 @@ class DoctorTest {
     }
 
     @Test
-    void what_cannot_be_looked_at_ends_nothing() {
+    void a_check_that_throws_becomes_a_warning() {
         assertThat(new Doctor(new SetupHost(), true).examine(directory, () -> {
                     throw new IllegalStateException("no rights");
                 }))
@@ -65,7 +65,7 @@ class DoctorTest {
     }
 
     @Test
-    void a_link_local_backend_is_asked_on_its_interface() {
+    void a_link_local_backend_is_tested_on_its_interface() {
         assertThat(Reachability.of(Endpoint.parse("[fe80::1%none0]:80"))).contains("there is no interface none0");
     }
 }

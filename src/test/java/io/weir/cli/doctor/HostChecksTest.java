@@ -30,7 +30,7 @@ class HostChecksTest {
     }
 
     @Test
-    void a_limit_is_a_warning_from_nine_tenths_on() throws IOException {
+    void a_limit_is_a_warning_from_90_percent_usage() throws IOException {
         write("proc/net/stat/arp_cache", "entries allocs\n00000384 00000001\n");
         write("proc/sys/net/ipv4/neigh/default/gc_thresh3", "1000\n");
         write("proc/sys/net/netfilter/nf_conntrack_count", "899\n");
@@ -61,16 +61,16 @@ class HostChecksTest {
         "true, true, WARNING, ethtool -K eth0 lro off",
         "true, false, GOOD, why not as native"
     })
-    void a_card_is_judged_by_its_link_and_offloads(boolean isUp, boolean merges, Finding.Level level, String text) {
+    void a_nic_is_checked_for_carrier_and_lro(boolean isUp, boolean merges, Finding.Level level, String text) {
         NetworkLink link =
                 new NetworkLink(2, "eth0", 1, Optional.empty(), 1, 1500, 0, 0, isUp, false, Optional.of("pci"));
-        Finding finding = DataPathChecks.card(link, XdpMode.TC, Optional.of("igb"), merges);
+        Finding finding = DataPathChecks.nic(link, XdpMode.TC, Optional.of("igb"), merges);
         assertThat(finding.level()).isEqualTo(level);
         assertThat(finding.text()).contains("eth0 (igb)", text);
     }
 
     @Test
-    void of_the_counters_only_those_with_a_remedy_are_told() {
+    void only_drop_counters_with_a_remedy_are_reported() {
         assertThat(DataPathChecks.counts(new Table(190, 200), Map.of(Reason.NO_ROOM, 3L, Reason.NOT_IP, 9L)))
                 .containsExactly(
                         warning("95 of 100 places for connections are in use: raise :max-connections"),

@@ -9,21 +9,20 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The requirements of a configuration that this host does not meet. */
 class HostRequirementsTest {
 
     @TempDir
     private Path directory;
 
     @Test
-    void interfaces_that_are_not_there_are_named_once() {
+    void each_missing_interface_is_reported_once() {
         assertThat(lacking("\"lo\" \"weir-none0\"", ":reply-interfaces [\"weir-none0\" \"weir-none1\"]"))
                 .filteredOn(line -> line.contains("interface"))
                 .containsExactly("there is no interface weir-none0", "there is no interface weir-none1");
     }
 
     @Test
-    void an_address_of_another_host_stops_a_start_and_one_of_several_interfaces_does_not() {
+    void a_foreign_bind_address_prevents_a_start_but_one_missing_interface_of_two_does_not() {
         String file = """
                 {:proxies [{:name "web" :listen {:interfaces ["lo" "weir-none0"] :port 80} :default-target {:ip "10.0.0.1" :port 80}}]
                  :settings {:metrics {:enabled true :bind "203.0.113.7"} :admin-api {:enabled true}
@@ -36,7 +35,7 @@ class HostRequirementsTest {
     }
 
     @Test
-    void a_pin_path_outside_of_a_bpf_file_system_is_named() {
+    void a_pin_path_outside_a_bpf_file_system_is_reported() {
         String path = directory.resolve("pins").toString();
         assertThat(lacking("\"lo\"", ":pin-path \"" + path + "\""))
                 .singleElement()
@@ -45,7 +44,7 @@ class HostRequirementsTest {
     }
 
     @Test
-    void an_access_log_that_others_could_replace_is_named_where_it_is_written() throws Exception {
+    void an_enabled_access_log_that_others_could_replace_is_reported() throws Exception {
         Path logs = Files.createDirectory(directory.resolve("logs"));
         String settings = ":access-log {:enabled %s :path \"" + logs.resolve("access.log") + "\"}";
         assertThat(lacking("\"lo\"", settings.formatted(true))).noneMatch(line -> line.contains("logs"));
@@ -56,7 +55,7 @@ class HostRequirementsTest {
     }
 
     @Test
-    void key_and_certificate_files_that_are_no_good_are_named_where_they_are_used() throws Exception {
+    void unusable_key_and_certificate_files_are_reported_if_the_admin_api_is_enabled() throws Exception {
         Path key = directory.resolve("key");
         String api = ":admin-api {:enabled %s :api-key-file \"" + key + "\"}";
         assertThat(lacking("\"lo\"", api.formatted(true)))
@@ -73,7 +72,7 @@ class HostRequirementsTest {
     }
 
     @Test
-    void each_key_file_that_everyone_reads_is_named_and_not_only_the_first() throws Exception {
+    void every_world_readable_key_file_is_reported() throws Exception {
         Path full = Files.writeString(directory.resolve("full"), "0123456789\n");
         Path readOnly = Files.writeString(directory.resolve("read-only"), "9876543210\n");
         for (Path key : List.of(full, readOnly)) {
@@ -90,7 +89,7 @@ class HostRequirementsTest {
     }
 
     @Test
-    void a_keyring_that_is_no_good_is_named_where_there_is_a_cluster() throws Exception {
+    void an_unusable_keyring_is_reported_if_the_cluster_is_enabled() throws Exception {
         Path keyring = directory.resolve("keyring");
         String cluster = ":cluster {:enabled %s :bind-address \"10.0.0.251\" :keyring-file \"" + keyring + "\"}";
         assertThat(lacking("\"lo\"", cluster.formatted(true)))

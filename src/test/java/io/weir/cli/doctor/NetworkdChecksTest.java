@@ -12,7 +12,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Which VIPs systemd-networkd would remove. */
 class NetworkdChecksTest {
 
     @TempDir
@@ -28,7 +27,7 @@ class NetworkdChecksTest {
             configured | Address = 192.0.2.80/32   | ''                       | false |
             unmanaged  | ''                        | ''                       | true  |
             """)
-    void an_address_stays_if_a_file_names_or_keeps_it(
+    void a_vip_is_reported_unless_a_networkd_file_lists_or_keeps_it(
             String state, String line, String dropIn, boolean moves, String advice) throws IOException {
         write(
                 "run/systemd/netif/links/2",

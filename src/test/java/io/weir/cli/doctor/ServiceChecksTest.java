@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** With a systemd of the test's own; src/test/machines/package.sh asks a real one. */
+/** Uses a fake systemd; src/test/machines/package.sh tests with a real one. */
 class ServiceChecksTest {
 
     @TempDir
@@ -68,7 +68,7 @@ class ServiceChecksTest {
     }
 
     @Test
-    void a_service_as_the_package_leaves_it_is_well() {
+    void the_service_as_packaged_has_no_problems() {
         assertThat(examine()).extracting(Finding::level).containsExactly(Level.GOOD);
     }
 
@@ -84,7 +84,7 @@ class ServiceChecksTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"weir", "keepalived"})
-    void a_service_that_does_not_start_at_boot_is_named(String service) {
+    void a_service_that_is_disabled_at_boot_is_a_warning(String service) {
         properties.put("UnitFileState " + service + ".service", "disabled\n");
         assertThat(examine()).singleElement().satisfies(finding -> {
             assertThat(finding.level()).isEqualTo(Level.WARNING);
@@ -102,7 +102,7 @@ class ServiceChecksTest {
                 ":vrrp-notify-fifo \"/tmp/no-fifo\" | the service cannot write /tmp/no-fifo (PrivateTmp",
                 ":dns-cache-path \"/usr/weir/dns\" | the service's user weir may not write to /usr:"
             })
-    void what_the_sandbox_forbids_is_named(String settings, String beginning) {
+    void paths_that_the_sandbox_forbids_are_reported(String settings, String beginning) {
         properties.put("ProtectHome weir.service", "yes");
         properties.put("PrivateTmp weir.service", "yes");
         properties.put("ReadWritePaths weir.service", "/sys/fs/bpf -/usr/weir");
@@ -111,14 +111,14 @@ class ServiceChecksTest {
     }
 
     @Test
-    void what_systemd_provides_is_no_obstacle() {
+    void paths_that_systemd_provides_are_accepted() {
         assertThat(obstacles("""
                 :access-log {:enabled true :path "/var/log/weir/access.log"}
                 :admin-api {:enabled true :port 18081 :api-key-file "/run/credentials/weir.service/key"}""")).isEmpty();
     }
 
     @Test
-    void a_port_is_taken_unless_the_service_itself_has_it() throws IOException {
+    void a_port_in_use_is_reported_unless_the_service_itself_uses_it() throws IOException {
         try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             String settings = ":metrics {:enabled true :port " + other.getLocalPort() + "}";
             assertThat(obstacles(settings))
@@ -131,7 +131,7 @@ class ServiceChecksTest {
     }
 
     @Test
-    void nothing_is_said_of_a_file_that_no_service_runs() {
+    void a_file_that_no_service_runs_has_no_findings() {
         withheld.add(file.toString());
         properties.put("ExecStart weir.service", "{ argv[]=/usr/bin/weir run -c " + file + ".other ; }\n");
         assertThat(examine()).isEmpty();

@@ -54,7 +54,8 @@ class VipChecksTest {
             192.0.2.8              | BACKUP | 10.0.0.1   | WARNING .* unless routers lead it .*
             ${VIP}                 | BACKUP | 192.0.2.1  | WARNING .* not followed here.*
             """)
-    void file_role_and_addresses_must_agree(String line, String role, String held, String expected) throws IOException {
+    void mismatches_between_file_role_and_addresses_are_reported(String line, String role, String held, String expected)
+            throws IOException {
         Files.writeString(Files.createDirectory(directory.resolve("more")).resolve("web.vips"), "192.0.2.80");
         assertThat(findings(FILE.replace("LINE", line), role, held)).matches(expected);
     }
@@ -74,7 +75,7 @@ class VipChecksTest {
             ''                         | use_vmac                    | 2001:db8::80        | true
             ''                         | use_vmac;vmac_xmit_base     | ''                  | true
             """)
-    void announcements_that_are_not_repeated_are_found(String global, String instance, String second, boolean isFound)
+    void a_missing_garp_master_refresh_is_reported(String global, String instance, String second, boolean isFound)
             throws IOException {
         String file = "global_defs {;%s;};vrrp_instance clients {;interface eth0;%s;virtual_ipaddress {;192.0.2.80;};"
                 + "virtual_ipaddress_excluded {;%s;};}";
@@ -84,7 +85,7 @@ class VipChecksTest {
     }
 
     @Test
-    void the_examples_repeat_their_announcements() {
+    void the_example_files_set_garp_master_refresh() {
         for (String host : List.of("lb-1", "lb-2")) {
             KeepalivedFile file = new KeepalivedFile(Path.of("cluster-config/keepalived-" + host + ".conf"));
             assertThat(file.devices()).hasSize(4).containsEntry(IpAddress.parse("2001:db8:1::fe"), "eth1");
@@ -93,7 +94,7 @@ class VipChecksTest {
     }
 
     @Test
-    void another_fifo_is_noticed() throws IOException {
+    void a_different_notify_fifo_is_reported() throws IOException {
         assertThat(findings(FILE.replace("LINE", "192.0.2.80").replace("/weir/", "/"), "MASTER", "192.0.2.80"))
                 .contains("add 'vrrp_notify_fifo /run/weir/vrrp'");
     }
@@ -132,7 +133,7 @@ class VipChecksTest {
         "--use-file=/a -n, /a",
         "--use-file /a, /a"
     })
-    void the_file_is_that_of_the_command_line(String arguments, Path file) {
+    void keepaliveds_file_is_taken_from_its_command_line(String arguments, Path file) {
         assertThat(KeepalivedFile.namedBy(List.of(arguments.split(" ")))).isEqualTo(file);
     }
 

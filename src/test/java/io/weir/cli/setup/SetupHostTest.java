@@ -20,7 +20,7 @@ class SetupHostTest {
     private Path etc;
 
     @Test
-    void every_file_of_the_operator_is_kept() throws IOException {
+    void every_replaced_file_gets_a_backup() throws IOException {
         Path file = Files.writeString(etc.resolve("weir.edn"), "by hand");
         SetupHost.writeShared(file, "first");
         SetupHost.writeShared(file, "second");
@@ -32,7 +32,7 @@ class SetupHostTest {
     }
 
     @Test
-    void a_kept_file_is_the_same_to_the_byte_and_as_secret() throws IOException {
+    void a_backup_has_the_same_bytes_and_permissions() throws IOException {
         byte[] latin = "# für auth_pass".getBytes(StandardCharsets.ISO_8859_1);
         Path file = Files.write(etc.resolve("keepalived.conf"), latin);
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
@@ -44,8 +44,8 @@ class SetupHostTest {
     }
 
     @Test
-    @Tag("lab") // it takes root, and the user that Debian's package of BIRD makes
-    void the_directory_of_birds_user_is_written_to_and_its_links_lead_nowhere() throws IOException {
+    @Tag("lab") // needs root, and the user that Debian's BIRD package creates
+    void birds_directory_is_written_without_following_its_symlinks() throws IOException {
         UserPrincipal bird = etc.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("bird");
         Path secret = Files.writeString(etc.resolve("shadow"), "secret");
         Path file =
@@ -66,7 +66,7 @@ class SetupHostTest {
     }
 
     @Test
-    void a_place_that_cannot_be_written_is_named() throws IOException {
+    void a_write_error_names_the_file() throws IOException {
         Path file = Files.writeString(etc.resolve("etc"), "no directory").resolve("weir.edn");
         assertThatThrownBy(() -> SetupHost.writeShared(file, "new"))
                 .isInstanceOf(CommandFailure.class)

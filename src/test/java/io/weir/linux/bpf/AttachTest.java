@@ -44,7 +44,7 @@ class AttachTest {
     }
 
     @Test
-    void an_xdp_link_outlives_its_descriptor_by_its_pin_and_its_program_is_exchanged() throws Exception {
+    void a_pinned_xdp_link_outlives_its_descriptor_and_its_program_can_be_replaced() throws Exception {
         Path pin =
                 Path.of("/sys/fs/bpf/weirtest-link-" + ProcessHandle.current().pid());
         try (BpfProgram first = object.program("first").loaded();
@@ -82,7 +82,7 @@ class AttachTest {
     }
 
     @Test
-    void generic_mode_is_told_from_native() throws Exception {
+    void a_generic_xdp_link_is_reported_as_generic() throws Exception {
         try (BpfProgram second = object.program("second").loaded()) {
             inside(() -> {
                 int index = NetworkInterfaces.index("left").orElseThrow();
@@ -97,7 +97,7 @@ class AttachTest {
     }
 
     @Test
-    void tcx_attaches_to_both_sides() throws Exception {
+    void tcx_attaches_to_ingress_and_egress() throws Exception {
         assumeTrue(kernelIsAtLeast(6, 6), "lacks TCX, which kernels have from 6.6 on");
         try (BpfProgram marked = object.program("marked").loaded()) {
             inside(() -> {
@@ -137,7 +137,7 @@ class AttachTest {
     }
 
     @Test
-    void a_test_run_knows_the_interface_a_packet_came_from() throws Exception {
+    void a_test_run_passes_the_ingress_interface_to_the_program() throws Exception {
         try (BpfProgram first = object.program("first").loaded()) {
             inside(() -> {
                 int index = NetworkInterfaces.index("left").orElseThrow();
@@ -148,7 +148,7 @@ class AttachTest {
     }
 
     @Test
-    void interfaces_are_those_of_the_namespace() throws Exception {
+    void only_the_current_namespaces_interfaces_are_visible() throws Exception {
         inside(() -> {
             assertThat(NetworkInterfaces.all()).containsOnlyKeys("lo", "left");
             assertThat(NetworkInterfaces.name(NetworkInterfaces.index("left").orElseThrow()))
@@ -162,14 +162,14 @@ class AttachTest {
     }
 
     @Test
-    void a_new_route_is_told_and_closing_ends_the_waiting() throws Exception {
+    void a_new_address_is_reported_and_close_ends_the_wait() throws Exception {
         NetworkChanges changes = inside(NetworkChanges::new);
         CompletableFuture<Boolean> told = CompletableFuture.supplyAsync(changes::await);
         namespaces.in("a", "ip address add 10.9.8.1/24 dev left");
         assertThat(told.get(10, TimeUnit.SECONDS)).isTrue();
         CompletableFuture<Void> ended = CompletableFuture.runAsync(() -> {
             while (changes.await()) {
-                // what the address brought with it
+                // Skip further events that the new address caused.
             }
             changes.release();
         });
@@ -178,7 +178,7 @@ class AttachTest {
     }
 
     @Test
-    void a_waiter_that_lets_go_before_it_is_woken_is_not_in_the_way_of_closing() throws Exception {
+    void close_succeeds_after_the_waiter_has_released_the_descriptors() throws Exception {
         NetworkChanges changes = inside(NetworkChanges::new);
         changes.release();
         changes.close();

@@ -19,7 +19,7 @@ class BtfTest {
     }
 
     @Test
-    void a_struct_has_its_size_and_every_field_its_place() {
+    void a_structs_size_and_field_offsets_are_read() {
         Btf.Struct shape = Btf.ofObject(elf).struct("shape").orElseThrow();
         assertThat(shape.size()).isEqualTo(32);
         assertThat(shape.fields())
@@ -31,7 +31,7 @@ class BtfTest {
     }
 
     @Test
-    void a_field_in_network_order_is_told_by_the_name_of_its_type() {
+    void big_endian_fields_are_recognized_by_their_type_name() {
         Btf types = Btf.ofObject(Clang.object("""
                 #include <linux/types.h>
                 struct endpoint {
@@ -54,7 +54,7 @@ class BtfTest {
     }
 
     @Test
-    void map_declarations_are_read_as_they_stand() {
+    void map_declarations_are_read() {
         assertThat(Btf.ofObject(elf).maps())
                 .contains(
                         new Btf.MapDeclaration(

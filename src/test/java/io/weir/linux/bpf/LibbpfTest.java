@@ -113,7 +113,7 @@ class LibbpfTest {
     }
 
     @Test
-    void a_per_cpu_value_has_a_place_for_each_possible_cpu() {
+    void a_per_cpu_map_has_a_value_for_each_possible_cpu() {
         object.load();
         try (BpfMap counts = object.map("counts").loaded();
                 BpfProgram first = object.program("first").loaded()) {
@@ -130,7 +130,7 @@ class LibbpfTest {
     }
 
     @Test
-    void a_mapped_array_and_the_program_see_the_same_and_events_come_through_the_ring() {
+    void a_program_reads_a_mapped_array_and_its_events_arrive_in_the_ring_buffer() {
         object.load();
         try (BpfMap numbers = object.map("numbers").loaded();
                 BpfMap told = object.map("told").loaded();
@@ -154,7 +154,7 @@ class LibbpfTest {
     }
 
     @Test
-    void many_numbers_of_a_mapped_array_are_written_at_once_and_no_others() {
+    void a_bulk_write_to_a_mapped_array_changes_only_its_range() {
         object.map("numbers").maxEntries(10_000);
         object.load();
         try (BpfMap numbers = object.map("numbers").loaded();
@@ -179,7 +179,7 @@ class LibbpfTest {
     }
 
     @Test
-    void a_test_run_gives_the_action_and_the_packet() {
+    void a_test_run_returns_the_action_and_the_packet() {
         object.load();
         try (BpfProgram first = object.program("first").loaded();
                 BpfProgram marked = object.program("marked").loaded();
@@ -196,12 +196,12 @@ class LibbpfTest {
     }
 
     @Test
-    void a_tail_call_reaches_the_program_that_was_put_there() {
+    void a_program_array_accepts_only_programs_with_the_same_frags_flag() {
         object.load();
         try (BpfProgram first = object.program("first").loaded();
                 BpfProgram second = object.program("second").loaded();
                 BpfMap calls = object.map("calls").loaded()) {
-            // A program can only call programs of the same kind. With and without frags are two kinds.
+            // A tail call needs programs of the same type, and the frags flag must match.
             assertThatThrownBy(() -> second.putInto(calls, 0)).hasMessageContaining("EINVAL");
             first.putInto(calls, 0);
             assertThat(first.run(TestRun.packet(new byte[64])).action()).isEqualTo(3);
@@ -222,7 +222,7 @@ class LibbpfTest {
     }
 
     @Test
-    void a_refused_program_says_what_the_verifier_said() {
+    void a_load_error_contains_the_verifiers_log() {
         object.program("refused").autoload(true);
         assertThatThrownBy(object::load).isInstanceOfSatisfying(KernelException.class, refused -> {
             assertThat(refused.category()).isEqualTo(Errno.Category.NOT_PERMITTED);

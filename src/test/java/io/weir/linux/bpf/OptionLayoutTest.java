@@ -26,7 +26,7 @@ class OptionLayoutTest {
             """;
 
     @Test
-    void every_offset_is_what_the_compiler_says() {
+    void every_offset_matches_the_c_headers() {
         List<String> expressions = new ArrayList<>();
         List<Integer> ours = new ArrayList<>();
         rows().forEach(row -> {
@@ -164,7 +164,7 @@ class OptionLayoutTest {
         }
     }
 
-    /** The constants of a class: the struct's size, then "CONSTANT field". */
+    /** Adds rows for a class's constants: the struct's size, then each field as "CONSTANT field". */
     private static void struct(List<Row> rows, Class<?> type, String struct, String size, String... fields) {
         rows.add(new Row("sizeof(struct " + struct + ")", constant(type, size)));
         for (String field : fields) {

@@ -60,7 +60,7 @@ public final class XdpSocket implements AutoCloseable {
     private static final int DESCRIPTOR_BYTES = 16;
     private static final int DESCRIPTOR_LENGTH = 8;
 
-    /** The most frames under way. A veth has room for 256 and drops more. */
+    /** The maximum number of frames in flight. A veth queues 256 and drops the rest. */
     private static final int ENTRIES = 128;
 
     private static final int CHUNK_BYTES = 2048;

@@ -13,7 +13,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What others may do with a file, by its mode and those of the folders above it. */
 final class FileAccessTest {
 
     @TempDir
@@ -23,7 +22,7 @@ final class FileAccessTest {
     private Path file;
 
     @BeforeEach
-    void a_file_in_a_folder() throws IOException {
+    void createFile() throws IOException {
         mode(directory, "rwxr-xr-x");
         folder = Files.createDirectory(directory.resolve("folder"));
         file = Files.writeString(folder.resolve("file"), "");
@@ -45,8 +44,8 @@ final class FileAccessTest {
         "rwxrwx-wx, rw-r--r--, true, folder",
         "rwxrwxrw-, rw-r--r--, false, ''",
     })
-    void folders_can_close_a_file_and_open_it(String folderMode, String fileMode, boolean readable, String changeable)
-            throws IOException {
+    void access_depends_on_the_modes_of_the_file_and_its_directory(
+            String folderMode, String fileMode, boolean readable, String changeable) throws IOException {
         mode(folder, folderMode);
         mode(file, fileMode);
         Optional<Path> expected = Optional.of(changeable)
@@ -56,7 +55,7 @@ final class FileAccessTest {
     }
 
     @Test
-    void in_a_sticky_folder_nobody_replaces_what_belongs_to_others() throws Exception {
+    void a_file_in_a_sticky_directory_cannot_be_replaced() throws Exception {
         mode(folder, "rwxrwxrwx");
         Files.setAttribute(folder, "unix:mode", 041777);
         mode(file, "rw-------");
@@ -64,7 +63,7 @@ final class FileAccessTest {
     }
 
     @Test
-    void a_link_is_as_open_as_its_folder_and_as_what_it_leads_to() throws IOException {
+    void access_to_a_symlink_depends_on_its_directory_and_its_target() throws IOException {
         mode(folder, "rwxr-xr-x");
         mode(file, "rw-r--r--");
         Path open = Files.createDirectory(directory.resolve("open"));
@@ -76,7 +75,7 @@ final class FileAccessTest {
     }
 
     @Test
-    void what_is_no_file_or_not_there_is_no_door() {
+    void directories_and_missing_files_count_as_inaccessible() {
         assertThat(FileAccess.of(folder)).isEqualTo(FileAccess.NONE);
         assertThat(FileAccess.of(folder.resolve("missing"))).isEqualTo(FileAccess.NONE);
     }

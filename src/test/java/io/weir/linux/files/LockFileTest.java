@@ -17,11 +17,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Needs root, to be another user, too. */
+/** Needs root, to run processes as another user. */
 @KernelTest
 class LockFileTest {
 
-    /** Locks a byte of a file, says whether it has it, and keeps it until its input ends. */
+    /** Locks a byte of a file, prints whether that succeeded, and holds the lock until its input ends. */
     private static final String LOCKER = """
             use Fcntl; $| = 1;
             my ($file, $mode, $byte) = @ARGV;
@@ -51,7 +51,7 @@ class LockFileTest {
         others.forEach(Process::destroyForcibly);
     }
 
-    /** @return what it says */
+    /** Runs the locker as a user, and returns its first line of output. */
     private String other(String user, Path path, String mode, int position) throws IOException {
         Process process = new ProcessBuilder(
                         "setpriv",
@@ -72,7 +72,7 @@ class LockFileTest {
     }
 
     @Test
-    void a_stranger_who_shares_the_lock_of_an_earlier_version_keeps_nobody_out() throws IOException {
+    void another_users_shared_lock_on_the_former_file_does_not_block_the_lock() throws IOException {
         assertThat(other("65534", former, "read", 7)).isEqualTo("locked");
         try (LockFile.Held _ = file.tryLock(7).orElseThrow()) {
             assertThat(file.holder(7)).contains(ProcessHandle.current().pid());

@@ -20,7 +20,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Only root can give files to others, as these tests do. */
+/** Needs root, to change the owners of files. */
 @KernelTest
 class OwnFilesTest {
 
@@ -38,7 +38,7 @@ class OwnFilesTest {
     }
 
     @Test
-    void a_new_log_is_for_its_group_and_an_existing_one_stays_as_it_is() throws IOException {
+    void a_new_log_is_group_readable_and_an_existing_log_keeps_its_permissions() throws IOException {
         Path log = root.resolve("logs/access.log");
         OwnFiles.open(log, OwnFiles.FOR_GROUP).channel().close();
         assertThat(mode(log)).isEqualTo("rw-r-----");
@@ -49,7 +49,7 @@ class OwnFilesTest {
 
     @Test
     @SuppressWarnings("restricted") // umask(2) has no Java API
-    void directories_are_closed_to_others_also_where_the_process_has_no_umask() throws Throwable {
+    void new_directories_are_not_world_writable_even_without_a_umask() throws Throwable {
         Linker linker = Linker.nativeLinker();
         MethodHandle umask = linker.downcallHandle(
                 linker.defaultLookup().find("umask").orElseThrow(), FunctionDescriptor.of(JAVA_INT, JAVA_INT));
@@ -66,7 +66,7 @@ class OwnFilesTest {
     }
 
     @Test
-    void a_log_that_is_begun_anew_keeps_its_user_and_group_and_is_closed_to_others() throws IOException {
+    void a_rotated_log_keeps_its_owner_and_group_and_is_not_world_readable() throws IOException {
         Path log = Files.createFile(root.resolve("access.log"));
         set("rw-r--r--", log);
         Files.setAttribute(log, "unix:gid", 4);
@@ -78,7 +78,7 @@ class OwnFilesTest {
     }
 
     @Test
-    void a_link_of_root_leads_to_the_log_and_one_of_a_stranger_to_nothing() throws IOException {
+    void roots_symlink_is_followed_and_another_users_is_refused() throws IOException {
         Path victim = Files.writeString(root.resolve("victim"), "as it was");
         Path link = Files.createSymbolicLink(root.resolve("access.log"), victim);
         OwnFiles.Opened opened = OwnFiles.open(link, OwnFiles.FOR_GROUP);
@@ -92,7 +92,7 @@ class OwnFilesTest {
     }
 
     @Test
-    void replacing_takes_the_place_of_a_link_and_of_what_a_stranger_prepared() throws IOException {
+    void replace_follows_no_symlink_at_the_file_or_its_temporary_name() throws IOException {
         Path victim = Files.writeString(root.resolve("victim"), "as it was");
         Path file = Files.createSymbolicLink(root.resolve("record"), victim);
         Path unfinished = Files.createSymbolicLink(root.resolve("record.new"), victim);
@@ -108,8 +108,7 @@ class OwnFilesTest {
     }
 
     @Test
-    void what_weir_makes_is_closed_to_writers_without_a_umask_and_open_to_readers_under_run_with_a_narrow_one()
-            throws Throwable {
+    void new_files_are_never_world_writable_and_are_readable_in_run_whatever_the_umask() throws Throwable {
         Path log = root.resolve("logs/old/access.log");
         Path run = OwnFiles.RUN.resolve("test-" + ProcessHandle.current().pid());
         Path ready = run.resolve("ready");
@@ -138,7 +137,7 @@ class OwnFilesTest {
     }
 
     @Test
-    void what_a_process_without_a_umask_has_left_is_closed_with_its_directory() throws IOException {
+    void close_all_removes_write_permission_only_from_own_files() throws IOException {
         Path directory = Files.createDirectory(root.resolve("records"));
         Path own = Files.writeString(directory.resolve("own"), "");
         Path theirs = Files.writeString(directory.resolve("theirs"), "");
@@ -154,7 +153,7 @@ class OwnFilesTest {
     }
 
     @Test
-    void an_own_directory_is_closed_to_others_unless_it_is_like_tmp() throws IOException {
+    void close_removes_write_permission_from_a_directory_unless_it_is_sticky() throws IOException {
         set("rwxrwxrwx", root);
         OwnFiles.close(root);
         assertThat(mode(root)).isEqualTo("rwxr-xr-x");
@@ -164,7 +163,7 @@ class OwnFilesTest {
     }
 
     @Test
-    void what_is_too_large_or_could_be_written_by_others_is_not_read() throws IOException {
+    void oversized_and_world_writable_files_are_not_read() throws IOException {
         Path file = Files.writeString(root.resolve("record"), "12345");
         assertThat(OwnFiles.read(file, 5)).isEqualTo("12345");
         assertThatThrownBy(() -> OwnFiles.read(file, 4)).hasMessageContaining("larger than any that weir writes");

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Only root can give files to others, as these tests do. */
+/** Needs root, to change the owners of files. */
 @KernelTest
 class SafePathTest {
 
@@ -42,7 +42,7 @@ class SafePathTest {
     }
 
     @Test
-    void links_of_root_are_followed_and_missing_parts_kept() throws IOException {
+    void roots_symlinks_are_followed_and_missing_components_are_kept() throws IOException {
         Path moved = Files.createDirectories(root.resolve("disk/logs"));
         Files.createSymbolicLink(root.resolve("absolute"), moved);
         Files.createSymbolicLink(root.resolve("relative"), Path.of("absolute/../logs/./access.log"));
@@ -55,7 +55,7 @@ class SafePathTest {
     }
 
     @Test
-    void a_link_or_directory_of_a_lesser_user_is_refused_by_path_and_owner() throws IOException {
+    void an_untrusted_users_symlink_or_directory_is_refused_with_its_path_and_owner() throws IOException {
         Path directory = Files.createDirectory(root.resolve("directory"));
         Path link = Files.createSymbolicLink(root.resolve("link"), root.resolve("elsewhere"));
         for (Path theirs : List.of(directory, link)) {
@@ -69,8 +69,7 @@ class SafePathTest {
     }
 
     @Test
-    void a_directory_that_others_may_write_is_taken_only_if_they_can_not_remove_what_is_not_theirs()
-            throws IOException {
+    void a_world_writable_directory_is_accepted_only_if_it_is_sticky() throws IOException {
         Path open = mode("rwxrwxrwx", Files.createDirectory(root.resolve("open")));
         assertThatThrownBy(() -> SafePath.resolve(open.resolve("file")))
                 .hasMessageStartingWith("other users may write to the directory " + open)
@@ -84,8 +83,7 @@ class SafePathTest {
     }
 
     @Test
-    void a_log_that_logrotate_gives_to_another_user_is_taken_unless_that_user_could_have_put_it_there()
-            throws IOException {
+    void another_users_log_is_accepted_unless_its_directory_is_shared() throws IOException {
         Path log = to(STRANGER, Files.createFile(root.resolve("access.log")));
         assertThat(SafePath.resolve(log)).isEqualTo(log);
         assertThatThrownBy(() -> OwnFiles.read(log, 100)).hasMessageStartingWith(log + " belongs to the user nobody");
@@ -95,7 +93,7 @@ class SafePathTest {
     }
 
     @Test
-    void groups_of_the_system_may_share_a_directory_and_people_may_not() throws IOException {
+    void a_group_writable_directory_is_accepted_only_for_system_groups() throws IOException {
         Path shared = mode("rwxrwxr-x", Files.createDirectory(root.resolve("shared")));
         Files.setAttribute(shared, "unix:gid", 110); // such as syslog, which has /var/log on Ubuntu
         assertThat(SafePath.resolve(shared)).isEqualTo(shared);
@@ -106,7 +104,7 @@ class SafePathTest {
     }
 
     @Test
-    void who_called_sudo_may_have_the_logs_at_home() throws IOException {
+    void directories_of_the_user_who_invoked_sudo_are_trusted() throws IOException {
         Path home = to(PEOPLE, mode("rwxrwxr-x", Files.createDirectory(root.resolve("home"))));
         Files.setAttribute(home, "unix:gid", PEOPLE);
         List<String> asRoot = List.of("Uid:\t0\t0\t0\t0", "Gid:\t0\t0\t0\t0");

@@ -21,7 +21,7 @@ class RateLimitedVethTest {
     }
 
     @Test
-    void a_pair_is_up_without_addresses_and_lets_a_limited_number_of_packets_through() throws Exception {
+    void a_new_pair_is_up_and_rate_limited_and_has_no_addresses() throws Exception {
         namespaces.make("a");
         NetworkNamespace.run(namespaces.path("a"), () -> {
             assertThat(RateLimitedVeth.find("one", "two")).isEmpty();
@@ -53,7 +53,7 @@ class RateLimitedVethTest {
     }
 
     @Test
-    void a_pair_that_was_not_finished_or_was_changed_is_mended() throws Exception {
+    void an_incomplete_or_changed_pair_is_repaired() throws Exception {
         namespaces.make("a");
         namespaces.in("a", "ip link add one type veth peer name two");
         RateLimitedVeth pair =

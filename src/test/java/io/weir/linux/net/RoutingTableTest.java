@@ -21,7 +21,7 @@ class RoutingTableTest {
             "weir-test-routes-" + ProcessHandle.current().pid();
 
     @BeforeEach
-    void two_cables() throws Exception {
+    void createTwoLinks() throws Exception {
         ip("netns add " + NAMESPACE);
         ip("-n " + NAMESPACE + " link set lo up");
         cable("left", "192.0.2.1/24", "2001:db8:1::1/64");
@@ -45,7 +45,7 @@ class RoutingTableTest {
     }
 
     @Test
-    void no_route_a_refusing_one_and_the_own_address_have_no_interface() throws Exception {
+    void unrouted_unreachable_and_local_addresses_have_no_interface() throws Exception {
         assertThat(to("10.0.0.1")).isEmpty();
         assertThat(to("203.0.113.9")).isEmpty();
         assertThat(to("192.0.2.1")).isEmpty();

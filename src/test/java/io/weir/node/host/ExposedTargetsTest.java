@@ -40,7 +40,7 @@ class ExposedTargetsTest {
     }
 
     @Test
-    void targets_that_this_host_leads_everyone_to_are_named_with_the_ways_to_close_it() throws IOException {
+    void exposed_targets_are_listed_with_advice() throws IOException {
         assertThat(warning(OPEN, "eth0", "eth1", "10.0.0.1", "10.0.0.2"))
                 .contains(
                         "hosts on eth0 reach every port of 10.0.0.1, 10.0.0.2 past the listeners, because Weir"
@@ -51,12 +51,12 @@ class ExposedTargetsTest {
     }
 
     @Test
-    void a_firewall_that_may_stop_them_is_enough() throws IOException {
+    void no_warning_if_the_firewall_may_block_the_targets() throws IOException {
         assertThat(warning(CLOSED, "eth0", "eth1", "10.0.0.1")).isEmpty();
     }
 
     @Test
-    void targets_that_are_reached_without_this_host_or_not_at_all_are_no_matter() throws IOException {
+    void no_warning_for_targets_that_this_host_does_not_forward_to() throws IOException {
         assertThat(warning(OPEN, "eth0", "eth0", "10.0.0.1"))
                 .as("on the clients' own link")
                 .isEmpty();

@@ -66,7 +66,7 @@ class FirewallTest {
                 "accept |        | ip saddr 10.0.0.1 drop",
                 "accept | drops  | goto closed"
             })
-    void it_is_said_to_drop_a_packet_only_if_it_certainly_does(String policy, String result, String rule)
+    void an_input_packet_counts_as_dropped_only_if_that_is_certain(String policy, String result, String rule)
             throws Exception {
         String text = rule.endsWith(" accepts it") ? "" : rule + ";";
         namespaces.in(
@@ -82,7 +82,7 @@ class FirewallTest {
         assertThat(firewall.dropping(PACKET)).isEqualTo(drops ? Optional.of("inet filter input") : Optional.empty());
     }
 
-    /** From eth0 to eth1, towards any port. */
+    /** The packet goes from eth0 to eth1, to any port. */
     @ParameterizedTest(name = "{0}: {2}")
     @CsvSource(
             delimiter = '|',
@@ -104,7 +104,7 @@ class FirewallTest {
                 "drop   | passes | ct state vmap { new : accept }",
                 "drop   |        | ip saddr 10.0.0.0/8 accept"
             })
-    void what_is_forwarded_is_said_to_pass_only_if_it_certainly_does(String policy, String result, String rule)
+    void a_forwarded_packet_counts_as_accepted_only_if_that_is_certain(String policy, String result, String rule)
             throws Exception {
         namespaces.in(
                 "lb",
@@ -125,7 +125,7 @@ class FirewallTest {
                 "passes | ip6    | type filter hook forward priority 0; drop",
                 "passes | ip     | type filter hook input priority 0; drop"
             })
-    void each_place_on_its_way_counts(String result, String family, String chain) throws Exception {
+    void every_hook_on_the_forwarding_path_is_evaluated(String result, String family, String chain) throws Exception {
         namespaces.in("lb", "nft 'table " + family + " other { chain one { " + chain + "; }; }'");
 
         assertThat(passes()).isEqualTo("passes".equals(result));
@@ -150,7 +150,7 @@ class FirewallTest {
     }
 
     @Test
-    void a_table_that_belongs_to_a_program_counts() throws Exception {
+    void a_table_with_the_owner_flag_is_evaluated() throws Exception {
         String rules = """
                 {"nftables": [{"table": {"family": "inet", "name": "firewalld", "flags": ["owner", "persist"]}},
                  {"chain": {"family": "inet", "table": "firewalld", "name": "input", "hook": "input", "policy": "drop"}}]}""";
@@ -160,7 +160,7 @@ class FirewallTest {
     }
 
     @Test
-    void more_rules_than_the_heap_has_room_for_are_not_read() throws Exception {
+    void an_oversized_ruleset_is_not_read() throws Exception {
         namespaces.in(
                 "lb",
                 "(echo 'table inet filter { chain input { type filter hook input priority 0; policy drop;';"

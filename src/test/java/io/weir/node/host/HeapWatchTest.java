@@ -16,7 +16,7 @@ class HeapWatchTest {
         "41, 20, true",
         "90, 60, false"
     })
-    void a_collection_is_due_when_half_of_what_is_not_small_may_be_garbage(long used, long left, boolean due) {
+    void a_collection_is_due_when_a_large_old_generation_has_doubled(long used, long left, boolean due) {
         assertThat(HeapWatch.isDue(used << 20, left << 20)).isEqualTo(due);
     }
 }

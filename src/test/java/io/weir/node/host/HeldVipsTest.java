@@ -18,22 +18,23 @@ class HeldVipsTest {
 
     private static final String VIP = "192.0.2.80";
 
-    /** The host has .1 for itself. */
+    /** The host's own address is 192.0.2.1. */
     @ParameterizedTest(name = "{0}")
     @CsvSource(nullValues = "-", delimiter = '|', textBlock = """
-        the VIP stands, and keepalived said so           | MASTER | true  | 192.0.2.80            | true  | 192.0.2.80 on front
-        the VIP stands, and keepalived said it to nobody | -      | true  | 192.0.2.80            | true  | 192.0.2.80 on front
-        it stands after keepalived was killed            | MASTER | false | 192.0.2.80            | true  | 192.0.2.80 on front
-        it came after the node had ended                 | BACKUP | true  | 192.0.2.80 192.0.2.81 | true  | 192.0.2.80 on front
-        it went after the node had ended                 | MASTER | true  | 192.0.2.80            | false | -
-        the peer has it                                  | BACKUP | true  | 192.0.2.80            | false | -
-        keepalived was stopped, the address is a host's  | STOP   | false | 192.0.2.80            | true  | -
-        nobody speaks VRRP                               | -      | false | 192.0.2.80            | true  | -
-        a listener for any address may be for the VIP    | MASTER | true  | 192.0.2.81 any        | false | those of clients
-        nobody knows for which addresses listeners are   | MASTER | false | -                     | false | those of clients
-        a listener for any address of a backup           | BACKUP | true  | any                   | true  | -
+        VIP assigned, role reported                      | MASTER | true  | 192.0.2.80            | true  | 192.0.2.80 on front
+        VIP assigned, no role reported                   | -      | true  | 192.0.2.80            | true  | 192.0.2.80 on front
+        VIP left by a killed keepalived                  | MASTER | false | 192.0.2.80            | true  | 192.0.2.80 on front
+        VIP added after the node stopped                 | BACKUP | true  | 192.0.2.80 192.0.2.81 | true  | 192.0.2.80 on front
+        VIP removed after the node stopped               | MASTER | true  | 192.0.2.80            | false | -
+        VIP on the peer                                  | BACKUP | true  | 192.0.2.80            | false | -
+        static address after keepalived stopped          | STOP   | false | 192.0.2.80            | true  | -
+        no VRRP                                          | -      | false | 192.0.2.80            | true  | -
+        wildcard listener on a master                    | MASTER | true  | 192.0.2.81 any        | false | those of clients
+        listener addresses unknown                       | MASTER | false | -                     | false | those of clients
+        wildcard listener on a backup                    | BACKUP | true  | any                   | true  | -
         """)
-    void vips_are_held(String why, String role, boolean runs, String listeners, boolean stands, String held) {
+    void held_vips_follow_from_addresses_roles_and_listeners(
+            String why, String role, boolean runs, String listeners, boolean isAssigned, String held) {
         Map<String, VipRole> roles = Told.of(String.valueOf(role))
                 .map(told -> Map.of("clients", VipRole.first(told, 1)))
                 .orElse(Map.of());
@@ -41,7 +42,8 @@ class HeldVipsTest {
                 .flatMap(all -> Arrays.stream(all.split(" ")))
                 .map(one -> one.equals("any") ? Optional.<IpAddress>empty() : Optional.of(IpAddress.parse(one)))
                 .collect(Collectors.toSet());
-        Map<IpAddress, String> addresses = Stream.concat(Stream.of("192.0.2.1"), stands ? Stream.of(VIP) : Stream.of())
+        Map<IpAddress, String> addresses = Stream.concat(
+                        Stream.of("192.0.2.1"), isAssigned ? Stream.of(VIP) : Stream.of())
                 .collect(Collectors.toMap(IpAddress::parse, _ -> "front"));
 
         assertThat(HeldVips.of(roles, runs, wanted, addresses))

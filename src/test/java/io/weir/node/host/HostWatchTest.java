@@ -33,7 +33,7 @@ class HostWatchTest {
 
     private final Namespaces namespaces = new Namespaces("hw");
 
-    /** Who told the data path. */
+    /** The threads that notified the data path. */
     private final List<String> threads = new CopyOnWriteArrayList<>();
 
     private final AtomicInteger refusals = new AtomicInteger();
@@ -61,7 +61,7 @@ class HostWatchTest {
     }
 
     @Test
-    void the_data_path_is_told_of_a_change_by_the_engine_thread_alone() throws Exception {
+    void only_the_engine_thread_notifies_the_data_path_of_a_change() throws Exception {
         try (HostWatch _ = watch()) {
             namespaces.in("lb", "ip address add 10.9.0.1/24 dev front");
             await(() -> !threads.isEmpty());
@@ -73,7 +73,7 @@ class HostWatchTest {
     }
 
     @Test
-    void a_data_path_that_cannot_be_told_is_told_again() throws Exception {
+    void a_failed_notification_of_the_data_path_is_retried() throws Exception {
         refusals.set(2);
         try (HostWatch _ = watch()) {
             namespaces.in("lb", "ip address add 10.9.0.1/24 dev front");
@@ -83,7 +83,7 @@ class HostWatchTest {
     }
 
     @Test
-    void a_look_that_fails_is_taken_again_without_another_change() throws Exception {
+    void a_failed_read_of_the_interfaces_is_retried_without_another_change() throws Exception {
         try (HostWatch _ = watch()) {
             view.failures.set(2);
             namespaces.in("lb", "ip link set front mtu 1400");
@@ -92,7 +92,7 @@ class HostWatchTest {
     }
 
     @Test
-    void the_first_targets_are_asked_for_until_the_engine_has_a_configuration() throws Exception {
+    void the_initial_targets_are_used_until_the_engine_has_a_configuration() throws Exception {
         try (HostWatch _ = watch()) {
             namespaces.in("lb", "ip link set front mtu 1400");
             await(() -> view.asked.size() > 1);
@@ -104,7 +104,7 @@ class HostWatchTest {
     }
 
     @Test
-    void a_watch_that_cannot_begin_leaves_nothing_open() throws Exception {
+    void a_failed_start_leaks_no_descriptor() throws Exception {
         view.failures.set(1);
         long before = eventDescriptors();
         assertThatThrownBy(this::watch).hasStackTraceContaining("too many open files");
@@ -134,7 +134,7 @@ class HostWatchTest {
         }
     }
 
-    /** Has one interface, and fails when the test wants it. */
+    /** A host with one interface, which fails on demand. */
     private static final class FakeHostView implements HostView {
 
         final AtomicInteger failures = new AtomicInteger();

@@ -44,7 +44,7 @@ class NextHopWatchTest {
     }
 
     @Test
-    void targets_and_gateways_are_known_without_a_packet_and_stay_so_without_the_process() throws Exception {
+    void next_hops_are_resolved_without_traffic_and_stay_managed_after_close() throws Exception {
         try (NextHopWatch watch = watch()) {
             watch.changed(Set.of(TARGET, TARGET_V6, FAR_TARGET));
             for (String hop : List.of("10.9.0.2", "fd09::2", "10.9.0.3", "10.9.0.4")) {
@@ -56,7 +56,7 @@ class NextHopWatchTest {
     }
 
     @Test
-    void a_machine_that_replaces_another_is_found_without_a_word_from_it() throws Exception {
+    void a_changed_mac_address_is_found_without_an_announcement() throws Exception {
         String fast = "cd /proc/sys/net/ipv4/neigh/front; echo 1000 >base_reachable_time_ms; echo 1 >ucast_solicit;"
                 + " echo 1 >delay_first_probe_time";
         namespaces.in("lb", fast);
@@ -69,7 +69,7 @@ class NextHopWatchTest {
     }
 
     @Test
-    void the_entries_of_others_are_left_alone() throws Exception {
+    void neighbour_entries_of_other_owners_are_not_changed() throws Exception {
         namespaces.in("lb", "ip neighbour add 10.9.0.2 lladdr 02:00:00:00:00:01 dev front nud permanent");
         namespaces.in("lb", "ip neighbour add 10.9.0.3 dev front managed");
         namespaces.in("lb", "ip neighbour add 10.9.0.4 lladdr 02:00:00:00:00:04 dev front nud reachable extern_learn");
@@ -86,7 +86,7 @@ class NextHopWatchTest {
     }
 
     @Test
-    void what_is_no_next_hop_any_more_is_released_and_a_lost_entry_comes_back() throws Exception {
+    void a_former_next_hop_is_released_and_a_deleted_entry_is_restored() throws Exception {
         try (NextHopWatch watch = watch()) {
             watch.changed(Set.of(TARGET, TARGET_V6));
             await("10.9.0.2", line -> line.contains("managed"));
@@ -105,7 +105,7 @@ class NextHopWatchTest {
     }
 
     @Test
-    void a_detach_leaves_none_managed() throws Exception {
+    void a_detach_releases_all_managed_neighbours() throws Exception {
         try (NextHopWatch watch = watch()) {
             watch.changed(Set.of(TARGET, Endpoint.of("10.9.0.77", 80)));
             await("10.9.0.2", line -> line.contains("managed"));

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Routes are written as those of {@code ip route}: {@code TABLE PREFIX METRIC [via GATEWAY] dev INDEX…}. */
+/** Routes are written like {@code ip route} output: {@code TABLE PREFIX METRIC [via GATEWAY] dev INDEX…}. */
 class NextHopsTest {
 
     @ParameterizedTest(name = "{0}")

@@ -34,14 +34,14 @@ class NodeSummaryTest {
     }
 
     @Test
-    void it_says_how_much_is_served() {
+    void the_summary_counts_proxies_and_targets() {
         assertThat(NodeSummary.of(Snapshot.NONE)).isEqualTo("no proxy, so nothing is forwarded");
         assertThat(NodeSummary.of(SERVES)).isEqualTo("1 proxy, 2 targets");
     }
 
-    /** systemd takes each line of a message for another fact. */
+    /** systemd parses each line of a message as a separate variable. */
     @Test
-    void it_is_one_line_whatever_the_kernel_said() {
+    void the_summary_has_only_the_first_line_of_a_kernel_error() {
         assertThat(NodeSummary.of(unattached("loading weir_tc failed: EACCES\n  R1 is no pointer")))
                 .isEqualTo("1 proxy, 2 targets; the data path is not attached to eth0: loading weir_tc failed: EACCES");
     }

@@ -54,7 +54,7 @@ class ObstaclesTest {
     }
 
     @Test
-    void a_firewall_does_not_matter_to_what_the_data_path_sends_itself() throws IOException {
+    void firewall_does_not_affect_packets_that_the_data_path_forwards() throws IOException {
         assertThat(of(WEB, REMOTE, true)).isEmpty();
     }
 
@@ -76,7 +76,7 @@ class ObstaclesTest {
     }
 
     @Test
-    void a_target_without_a_port_needs_those_of_its_listener_open() throws IOException {
+    void a_target_without_a_port_needs_the_listeners_ports_open() throws IOException {
         Endpoint open = Endpoint.withoutPort("127.0.0.1");
         assertThat(of(listen(PortRange.of(5060), new PortRange(10000, 10100)), open, true))
                 .singleElement()
@@ -96,7 +96,7 @@ class ObstaclesTest {
     }
 
     @Test
-    void replies_that_the_data_path_does_not_take_need_the_kernels_forwarding() throws IOException {
+    void replies_on_an_unattached_interface_must_pass_the_forward_chain() throws IOException {
         assertThat(of(WEB, REMOTE, false))
                 .containsExactly(
                         "the firewall (ip filter FORWARD) drops the replies of the target 10.1.0.2:8080, which the data"
@@ -105,7 +105,7 @@ class ObstaclesTest {
     }
 
     @Test
-    void arp_ignore_matters_for_a_vip_of_the_clients_network_on_another_interface() throws IOException {
+    void arp_ignore_is_reported_for_an_on_link_vip_on_another_interface() throws IOException {
         List<Service> web = List.of(new Service(WEB, Set.of(REMOTE)));
         Map<String, String> ignoring = Map.of("ipv4/conf/all/arp_ignore", "0", "ipv4/conf/eth0/arp_ignore", "1");
         assertThat(host(ignoring).of(web, Map.of(), _ -> true))

@@ -13,7 +13,7 @@ class OpenResourcesTest {
     private final OpenResources parts = new OpenResources();
 
     @Test
-    void the_last_one_opened_is_closed_first_and_each_once() {
+    void resources_are_closed_once_in_reverse_order() {
         parts.add("data path", closed::add);
         parts.add("engine", closed::add);
         parts.close();
@@ -22,7 +22,7 @@ class OpenResourcesTest {
     }
 
     @Test
-    void one_that_cannot_be_closed_keeps_no_other_open() {
+    void the_other_resources_are_closed_if_one_throws() {
         parts.add("data path", closed::add);
         parts.add("engine", part -> {
             throw new IllegalStateException(part);

@@ -24,7 +24,7 @@ class PinLockTest {
     }
 
     @Test
-    void a_link_of_another_user_leads_to_no_other_pins() throws IOException {
+    void a_pin_path_that_is_another_users_symlink_is_refused() throws IOException {
         Files.createSymbolicLink(PINS, Path.of("/sys/fs/bpf"));
         PinLock.acquire(PINS).close();
 
@@ -37,7 +37,7 @@ class PinLockTest {
     }
 
     @Test
-    void pins_that_an_earlier_version_left_open_are_closed_and_used() throws IOException {
+    void a_world_writable_pin_path_is_restricted_and_then_used() throws IOException {
         Files.createDirectory(PINS);
         Files.setPosixFilePermissions(PINS, PosixFilePermissions.fromString("rwxrwxrwx"));
         PinLock.acquire(PINS).close();

@@ -37,7 +37,7 @@ class ReadyFileTest {
     }
 
     @Test
-    void a_node_is_ready_once_it_was_in_sync_and_stays_so_through_a_start_over_the_same_data_path() {
+    void a_node_is_ready_after_its_first_sync_and_after_a_restart_over_the_same_data_path() {
         try (ReadyFile _ = new ReadyFile(pins, this::snapshot, () -> outOfSync, () -> standstill)) {
             awaitText("not-ready it draws connections of lb-2");
             outOfSync = Optional.empty();
@@ -55,7 +55,7 @@ class ReadyFileTest {
     }
 
     @Test
-    void a_node_is_not_ready_while_the_data_path_is_not_attached_where_a_listener_is_or_nothing_is_forwarded() {
+    void a_node_is_not_ready_while_detached_or_unable_to_forward() {
         outOfSync = Optional.empty();
         try (ReadyFile _ = new ReadyFile(pins, this::snapshot, () -> outOfSync, () -> standstill)) {
             awaitText("ready");
@@ -71,12 +71,12 @@ class ReadyFileTest {
     }
 
     @Test
-    void an_error_leaves_the_file_as_it_is_until_the_next_look() {
+    void an_error_leaves_the_file_unchanged_until_a_poll_succeeds() {
         AtomicBoolean broken = new AtomicBoolean();
-        AtomicInteger looks = new AtomicInteger();
+        AtomicInteger polls = new AtomicInteger();
         Supplier<Optional<String>> source = () -> {
             if (broken.get()) {
-                looks.incrementAndGet();
+                polls.incrementAndGet();
                 throw new IllegalStateException("nobody knows");
             }
             return outOfSync;
@@ -84,7 +84,7 @@ class ReadyFileTest {
         try (ReadyFile _ = new ReadyFile(pins, this::snapshot, source, () -> standstill)) {
             awaitText("not-ready it draws connections of lb-2");
             broken.set(true);
-            Await.until("it was looked at twice", () -> looks.get() >= 2);
+            Await.until("two polls have failed", () -> polls.get() >= 2);
             assertThat(text()).isEqualTo("not-ready it draws connections of lb-2");
             outOfSync = Optional.empty();
             broken.set(false);

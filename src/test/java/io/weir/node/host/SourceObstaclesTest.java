@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** A host with 192.0.2.251 on eth0, one target beside it and one behind a router. */
+/** A host with 192.0.2.251 on eth0, one target on its link and one behind a router. */
 class SourceObstaclesTest {
 
     private static final IpAddress OWN = IpAddress.parse("192.0.2.251");
@@ -55,7 +55,7 @@ class SourceObstaclesTest {
             return Optional.of(new Route(OWN, Optional.of(NETWORK).filter(network -> network.contains(to.address()))));
         }
 
-        SourceObstacles look() {
+        SourceObstacles check() {
             return new SourceObstacles(desired.settings(), host, Map.of(target, "eth0"), Node::route);
         }
 
@@ -64,11 +64,11 @@ class SourceObstaclesTest {
         }
 
         Stream<String> obstacles(boolean catchesReplies) {
-            return look().of(proxy(), Set.of(target), _ -> catchesReplies);
+            return check().of(proxy(), Set.of(target), _ -> catchesReplies);
         }
 
         Stream<String> risks(IpAddress... moving) {
-            return look().risks(proxy(), Set.of(target), () -> Optional.of(Set.of(moving)));
+            return check().risks(proxy(), Set.of(target), () -> Optional.of(Set.of(moving)));
         }
     }
 
@@ -89,7 +89,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void a_listed_address_is_missed_on_the_host_that_has_the_VIP_and_not_on_a_backup() {
+    void a_missing_source_address_is_reported_only_on_the_host_with_the_VIP() {
         assertThat(Node.of(LISTED, PAIR, NEAR, VIP).obstacles(true))
                 .singleElement()
                 .asString()
@@ -99,7 +99,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void nobody_is_told_to_take_the_address_of_a_target() {
+    void a_source_address_that_belongs_to_a_target_is_reported_as_such() {
         assertThat(Node.of(FULL + ":source-addresses [\"192.0.2.21\"]", "", NEAR, VIP)
                         .obstacles(true))
                 .singleElement()
@@ -143,7 +143,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void hairpin_is_missed_where_targets_are_in_the_listeners_network() {
+    void hairpin_is_advised_if_targets_are_in_the_listeners_network() {
         assertThat(Node.of("", "", NEAR).risks())
                 .singleElement()
                 .asString()

@@ -21,26 +21,26 @@ import org.junit.jupiter.api.io.TempDir;
 class SystemdNotifierTest {
 
     @Test
-    void systemd_hears_that_the_node_is_ready_how_it_is_and_that_it_stops() {
-        List<String> told = new CopyOnWriteArrayList<>();
+    void systemd_receives_ready_status_and_stopping_messages() {
+        List<String> sent = new CopyOnWriteArrayList<>();
         AtomicReference<String> status = new AtomicReference<>("1 proxy");
         AtomicBoolean works = new AtomicBoolean(true);
-        try (SystemdNotifier _ = new SystemdNotifier(told::add, told::add, status::get, works::get)) {
-            assertThat(told).containsExactly("READY=1\nSTATUS=1 proxy");
+        try (SystemdNotifier _ = new SystemdNotifier(sent::add, sent::add, status::get, works::get)) {
+            assertThat(sent).containsExactly("READY=1\nSTATUS=1 proxy");
             status.set("2 proxies");
-            Await.until("the new status is told", () -> told.contains("WATCHDOG=1\nSTATUS=2 proxies"));
+            Await.until("the new status is sent", () -> sent.contains("WATCHDOG=1\nSTATUS=2 proxies"));
         }
-        assertThat(told).last().isEqualTo("STOPPING=1");
+        assertThat(sent).last().isEqualTo("STOPPING=1");
     }
 
     @Test
-    void a_status_that_fails_once_does_not_end_the_watchdogs_messages() {
-        List<String> told = new CopyOnWriteArrayList<>();
+    void watchdog_messages_continue_after_the_status_throws() {
+        List<String> sent = new CopyOnWriteArrayList<>();
         Iterator<String> statuses = List.of("1 proxy", "", "2 proxies").iterator();
         AtomicReference<String> last = new AtomicReference<>("");
         try (SystemdNotifier _ = new SystemdNotifier(
-                told::add,
-                told::add,
+                sent::add,
+                sent::add,
                 () -> {
                     last.set(statuses.hasNext() ? statuses.next() : last.get());
                     if (last.get().isEmpty()) {
@@ -49,7 +49,7 @@ class SystemdNotifierTest {
                     return last.get();
                 },
                 () -> true)) {
-            Await.until("it goes on", () -> told.contains("WATCHDOG=1\nSTATUS=2 proxies"));
+            Await.until("a watchdog message follows", () -> sent.contains("WATCHDOG=1\nSTATUS=2 proxies"));
         }
     }
 
@@ -69,33 +69,33 @@ class SystemdNotifierTest {
     }
 
     @Test
-    void a_refresh_tells_a_new_status_at_once_and_does_not_feed_the_watchdog() {
-        List<String> told = new CopyOnWriteArrayList<>();
+    void a_refresh_sends_a_new_status_at_once_without_a_watchdog_message() {
+        List<String> sent = new CopyOnWriteArrayList<>();
         AtomicReference<String> status = new AtomicReference<>("no proxy");
-        try (SystemdNotifier notifier = new SystemdNotifier(told::add, told::add, status::get, () -> false)) {
+        try (SystemdNotifier notifier = new SystemdNotifier(sent::add, sent::add, status::get, () -> false)) {
             status.set("1 proxy");
             notifier.refresh();
             notifier.refresh();
-            assertThat(told).containsExactly("READY=1\nSTATUS=no proxy", "STATUS=1 proxy");
+            assertThat(sent).containsExactly("READY=1\nSTATUS=no proxy", "STATUS=1 proxy");
         }
     }
 
     @Test
-    void a_status_that_finds_the_queue_full_goes_with_the_next_message() {
-        List<String> told = new CopyOnWriteArrayList<>();
+    void a_status_is_sent_with_the_next_message_if_the_queue_was_full() {
+        List<String> sent = new CopyOnWriteArrayList<>();
         AtomicReference<String> status = new AtomicReference<>("no proxy");
         Consumer<String> full = _ -> {
             throw new KernelException("sending", Errno.EAGAIN);
         };
-        try (SystemdNotifier notifier = new SystemdNotifier(told::add, full, status::get, () -> false)) {
+        try (SystemdNotifier notifier = new SystemdNotifier(sent::add, full, status::get, () -> false)) {
             status.set("1 proxy");
             notifier.refresh();
         }
-        assertThat(told).containsExactly("READY=1\nSTATUS=no proxy", "STOPPING=1\nSTATUS=1 proxy");
+        assertThat(sent).containsExactly("READY=1\nSTATUS=no proxy", "STOPPING=1\nSTATUS=1 proxy");
     }
 
     @Test
-    void a_refresh_does_not_wait_for_a_message_that_is_stuck() {
+    void a_refresh_does_not_wait_for_a_blocked_message() {
         Semaphore room = new Semaphore(1);
         SystemdNotifier notifier =
                 new SystemdNotifier(_ -> room.acquireUninterruptibly(), _ -> {}, () -> "1 proxy", () -> false);

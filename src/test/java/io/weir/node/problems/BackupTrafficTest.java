@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Which traffic is out of place on a backup. */
 class BackupTrafficTest {
 
     private static final Snapshot NODE = Hosts.node("");
@@ -29,7 +28,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void packets_of_a_lasting_connection_are_named_until_they_have_stopped_for_ten_seconds() {
+    void packets_on_a_backup_are_reported_until_ten_seconds_after_the_last() {
         counts.connect(0, TARGET, 1, 1);
         counts.put(TARGET, 1, 100);
         assertThat(at(10)).isEmpty();
@@ -41,7 +40,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void short_connections_are_named_until_the_node_is_master() {
+    void new_connections_are_reported_until_the_node_is_master() {
         at(10);
         counts.connect(1, TARGET, 1, 0);
         assertThat(at(11)).containsExactly(ROUTED);
@@ -51,7 +50,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void the_last_packets_of_a_failover_are_not_named() {
+    void packets_shortly_after_a_failover_are_not_reported() {
         for (int second = 0; second <= 3; second++) {
             counts.connect(0, TARGET, 10 + second, 1);
             counts.put(TARGET, 1, 100 + second);
@@ -61,7 +60,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void traffic_of_the_hosts_own_address_is_not_named_although_it_has_the_same_target() {
+    void traffic_to_the_hosts_own_address_is_not_reported_even_with_a_shared_target() {
         counts.connect(0, TARGET, 1, 1);
         for (int second = 10; second < 13; second++) {
             counts.connect(2, TARGET, second, 1);
@@ -71,7 +70,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void a_master_of_one_instance_may_get_routed_VIPs() {
+    void routed_VIPs_are_not_reported_on_the_master_of_any_instance() {
         roles = Map.of("a", new VipRole.Master(0), "b", new VipRole.Backup(0));
         at(10);
         counts.connect(0, TARGET, 1, 0);

@@ -8,7 +8,6 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What forwarding that is switched off means for a node. */
 class ForwardingOffTest {
 
     @ParameterizedTest
@@ -25,7 +24,7 @@ class ForwardingOffTest {
             10.0.0.1,                   ipv4/conf/eth2,    false, false,   false
             127.0.0.1 192.0.2.251,      ipv4/conf/eth0,    false, false,   false
             """)
-    void only_what_stops_all_clients_takes_the_VIPs_away(
+    void the_node_gives_up_its_VIPs_only_if_disabled_forwarding_stops_all_clients(
             String targets, String off, boolean named, boolean unready, boolean givesUp) {
         Forwarding forwarding = new Forwarding(
                 name -> name.equals(off + "/forwarding") ? "0" : "1",

@@ -19,7 +19,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which VIPs a host misses, and which it does not. */
 class MissingVipsTest {
 
     private static final Snapshot SINGLE = Hosts.node("");
@@ -46,7 +45,7 @@ class MissingVipsTest {
                 new VipOwnerRecord(RuntimeFile.HELD_VIPS.at(directory.resolve("held")), isResumed));
     }
 
-    private List<String> look(Snapshot node, Map<String, VipRole> roles, HostAddresses host) {
+    private List<String> poll(Snapshot node, Map<String, VipRole> roles, HostAddresses host) {
         return vips.find(node, roles, host).stream()
                 .map(outage -> outage.subject() + (outage.unready() ? " unready" : ""))
                 .toList();
@@ -54,90 +53,90 @@ class MissingVipsTest {
 
     @Test
     void a_single_node_that_loses_a_VIP_is_unready_until_it_is_back() {
-        assertThat(look(SINGLE, Map.of(), host(VIP, ROUTED))).isEmpty();
-        assertThat(look(SINGLE, Map.of(), host())).containsExactly(VIP + " unready", ROUTED + " unready");
+        assertThat(poll(SINGLE, Map.of(), host(VIP, ROUTED))).isEmpty();
+        assertThat(poll(SINGLE, Map.of(), host())).containsExactly(VIP + " unready", ROUTED + " unready");
         assertThat(vips.find(SINGLE, Map.of(), host(ROUTED)))
                 .map(Outage::text)
                 .singleElement()
                 .asString()
                 .endsWith("ip address add 192.0.2.10/32 dev eth0");
-        assertThat(look(SINGLE, Map.of(), host(VIP, ROUTED))).isEmpty();
+        assertThat(poll(SINGLE, Map.of(), host(VIP, ROUTED))).isEmpty();
     }
 
     @Test
-    void a_VIP_that_was_never_here_is_missed_only_on_a_link_and_leaves_the_node_ready() {
-        assertThat(look(SINGLE, Map.of(), host())).containsExactly(VIP);
-        assertThat(look(PAIRED, Map.of("clients", MASTER), host())).containsExactly(VIP);
+    void a_never_assigned_VIP_is_reported_only_if_on_link_and_the_node_stays_ready() {
+        assertThat(poll(SINGLE, Map.of(), host())).containsExactly(VIP);
+        assertThat(poll(PAIRED, Map.of("clients", MASTER), host())).containsExactly(VIP);
     }
 
     @Test
-    void a_routed_VIP_may_leave_the_loopback_interface() {
+    void removing_a_routed_VIP_from_the_loopback_interface_is_not_reported() {
         HostAddresses host = host(VIP);
         Set<IpAddress> all = Set.of(IpAddress.parse(VIP), IpAddress.parse(ROUTED), IpAddress.parse(Hosts.OWN));
-        look(SINGLE, Map.of(), new HostAddresses(all, host.ethernet(), host.networks()));
-        assertThat(look(SINGLE, Map.of(), host)).isEmpty();
+        poll(SINGLE, Map.of(), new HostAddresses(all, host.ethernet(), host.networks()));
+        assertThat(poll(SINGLE, Map.of(), host)).isEmpty();
     }
 
     @Test
-    void a_master_misses_what_it_had_until_its_role_changes() {
-        look(PAIRED, Map.of("clients", MASTER), host(VIP));
-        assertThat(look(PAIRED, Map.of("clients", MASTER), host())).containsExactly(VIP + " unready");
-        assertThat(look(PAIRED, Map.of("clients", BACKUP), host())).isEmpty();
-        assertThat(look(PAIRED, Map.of("clients", new VipRole.Master(3)), host()))
+    void a_lost_VIP_makes_a_master_unready_until_its_role_changes() {
+        poll(PAIRED, Map.of("clients", MASTER), host(VIP));
+        assertThat(poll(PAIRED, Map.of("clients", MASTER), host())).containsExactly(VIP + " unready");
+        assertThat(poll(PAIRED, Map.of("clients", BACKUP), host())).isEmpty();
+        assertThat(poll(PAIRED, Map.of("clients", new VipRole.Master(3)), host()))
                 .containsExactly(VIP);
     }
 
     @Test
-    void a_master_of_some_instances_misses_only_the_VIPs_that_it_had() {
+    void a_master_of_some_instances_reports_only_the_VIPs_that_it_had() {
         Map<String, VipRole> roles = Map.of("a", MASTER, "b", BACKUP);
-        assertThat(look(PAIRED, roles, host(ROUTED))).isEmpty();
-        assertThat(look(PAIRED, roles, host())).containsExactly(ROUTED + " unready");
+        assertThat(poll(PAIRED, roles, host(ROUTED))).isEmpty();
+        assertThat(poll(PAIRED, roles, host())).containsExactly(ROUTED + " unready");
     }
 
     @Test
-    void a_lost_VIP_outlives_the_process_but_neither_the_role_nor_the_data_path() {
-        look(PAIRED, Map.of("clients", MASTER), host(VIP, ROUTED));
+    void a_lost_VIP_is_remembered_after_a_restart_with_the_same_role_and_data_path() {
+        poll(PAIRED, Map.of("clients", MASTER), host(VIP, ROUTED));
         start(true);
-        assertThat(look(PAIRED, Map.of("clients", MASTER), host())).containsExactly(VIP + " unready");
+        assertThat(poll(PAIRED, Map.of("clients", MASTER), host())).containsExactly(VIP + " unready");
         start(true);
-        assertThat(look(PAIRED, Map.of("clients", new VipRole.Master(3)), host()))
+        assertThat(poll(PAIRED, Map.of("clients", new VipRole.Master(3)), host()))
                 .containsExactly(VIP);
 
-        look(SINGLE, Map.of(), host(VIP));
+        poll(SINGLE, Map.of(), host(VIP));
         start(true);
-        assertThat(look(SINGLE, Map.of(), host())).containsExactly(VIP + " unready");
+        assertThat(poll(SINGLE, Map.of(), host())).containsExactly(VIP + " unready");
         start(false);
-        assertThat(look(SINGLE, Map.of(), host())).containsExactly(VIP);
+        assertThat(poll(SINGLE, Map.of(), host())).containsExactly(VIP);
     }
 
     @Test
-    void the_last_role_of_a_killed_keepalived_misses_no_VIP_and_its_end_is_told() {
+    void a_killed_keepalived_is_reported_and_its_stale_role_is_ignored() {
         speaksVrrp = true;
-        look(PAIRED, Map.of("clients", MASTER), host(VIP));
+        poll(PAIRED, Map.of("clients", MASTER), host(VIP));
         assertThat(vips.silentEnd()).isEmpty();
         speaksVrrp = false;
-        assertThat(look(PAIRED, Map.of("clients", MASTER), host())).isEmpty();
+        assertThat(poll(PAIRED, Map.of("clients", MASTER), host())).isEmpty();
         assertThat(vips.silentEnd()).get().asString().endsWith("systemctl restart keepalived");
-        look(PAIRED, Map.of("clients", new VipRole.Stopped(4)), host());
+        poll(PAIRED, Map.of("clients", new VipRole.Stopped(4)), host());
         assertThat(vips.silentEnd()).isEmpty();
     }
 
     @Test
-    void a_node_without_a_role_misses_a_VIP_that_no_host_has_and_stays_ready() {
+    void a_node_without_a_role_reports_an_unanswered_VIP_and_stays_ready() {
         unanswered = Set.of(IpAddress.parse(VIP));
-        assertThat(look(Hosts.node(":cluster {:enabled true}"), Map.of(), host()))
+        assertThat(poll(Hosts.node(":cluster {:enabled true}"), Map.of(), host()))
                 .containsExactly(VIP);
-        assertThat(look(PAIRED, Map.of("clients", BACKUP), host())).isEmpty();
+        assertThat(poll(PAIRED, Map.of("clients", BACKUP), host())).isEmpty();
     }
 
     @Test
-    void a_node_that_does_not_know_its_role_misses_nothing_that_a_neighbour_has() {
-        assertThat(look(PAIRED, Map.of(), host())).isEmpty();
-        assertThat(look(Hosts.node(":cluster {:enabled true}"), Map.of(), host()))
+    void a_node_without_a_role_does_not_report_a_VIP_that_a_neighbour_has() {
+        assertThat(poll(PAIRED, Map.of(), host())).isEmpty();
+        assertThat(poll(Hosts.node(":cluster {:enabled true}"), Map.of(), host()))
                 .isEmpty();
         speaksVrrp = true;
-        look(SINGLE, Map.of(), host(VIP));
+        poll(SINGLE, Map.of(), host(VIP));
         speaksVrrp = false;
-        assertThat(look(SINGLE, Map.of(), host())).isEmpty();
+        assertThat(poll(SINGLE, Map.of(), host())).isEmpty();
     }
 }

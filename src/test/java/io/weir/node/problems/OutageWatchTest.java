@@ -16,7 +16,6 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** When an outage begins and ends. */
 class OutageWatchTest {
 
     private static final Outage LOST = new Outage(Kind.VIP_MISSING, "192.0.2.77", "192.0.2.77 is gone");
@@ -32,7 +31,7 @@ class OutageWatchTest {
     }
 
     @Test
-    void it_is_logged_once_when_it_has_lasted_and_once_when_it_is_over() {
+    void an_outage_is_logged_once_when_it_begins_and_once_when_it_ends() {
         Logger logger = (Logger) LoggerFactory.getLogger(OutageWatch.class);
         ListAppender<ILoggingEvent> log = new ListAppender<>();
         log.start();
@@ -58,7 +57,7 @@ class OutageWatchTest {
     }
 
     @Test
-    void moments_do_not_add_up() {
+    void separate_short_occurrences_do_not_add_up_to_an_outage() {
         at(0);
         source = List::of;
         at(2);
@@ -68,7 +67,7 @@ class OutageWatchTest {
     }
 
     @Test
-    void a_source_that_fails_ends_no_outage_and_hides_no_other() {
+    void a_failing_source_keeps_its_outages_and_does_not_affect_other_sources() {
         at(0);
         at(3);
         source = () -> {

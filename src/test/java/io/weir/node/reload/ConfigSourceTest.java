@@ -16,7 +16,7 @@ class ConfigSourceTest {
 
     @Test
     @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void a_pipe_that_nobody_writes_to_is_refused_and_not_waited_for() throws Exception {
+    void a_pipe_without_a_writer_is_refused_without_blocking() throws Exception {
         Path pipe = directory.resolve("weir.edn");
         new ProcessBuilder("mkfifo", pipe.toString()).inheritIO().start().waitFor();
         Path link = Files.createSymbolicLink(directory.resolve("link.edn"), pipe);

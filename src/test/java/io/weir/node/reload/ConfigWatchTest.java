@@ -55,17 +55,17 @@ class ConfigWatchTest {
     }
 
     @Test
-    void a_file_that_an_editor_renames_into_its_place_is_told_of() throws Exception {
+    void a_file_replaced_by_a_rename_is_reported() throws Exception {
         watch(file);
-        Path young = file.resolveSibling(".weir.edn.swp");
-        Files.writeString(young, "second");
+        Path temporary = file.resolveSibling(".weir.edn.swp");
+        Files.writeString(temporary, "second");
         Files.move(file, file.resolveSibling("weir.edn~"));
-        Files.move(young, file);
+        Files.move(temporary, file);
         assertReported("second");
     }
 
     @Test
-    void a_file_that_is_written_to_is_told_of_when_its_writer_has_closed_it() throws Exception {
+    void a_write_is_reported_only_after_the_writer_closes_the_file() throws Exception {
         watch(file);
         try (var writer = Files.newBufferedWriter(file)) {
             for (int part = 0; part < 10; part++) {
@@ -78,7 +78,7 @@ class ConfigWatchTest {
     }
 
     @Test
-    void a_file_that_is_made_anew_is_not_told_of_before_it_is_whole() throws Exception {
+    void a_recreated_file_is_reported_only_when_it_is_complete() throws Exception {
         watch(file);
         Files.delete(file);
         try (var writer = Files.newBufferedWriter(file)) {
@@ -88,7 +88,7 @@ class ConfigWatchTest {
     }
 
     @Test
-    void the_same_text_again_and_other_files_are_not_told_of() throws Exception {
+    void unchanged_content_and_other_files_are_not_reported() throws Exception {
         watch(file);
         Files.writeString(file, "first");
         Files.writeString(file.resolveSibling("weir.edn.bak"), "other");
@@ -101,7 +101,7 @@ class ConfigWatchTest {
      * directory.
      */
     @Test
-    void a_link_on_the_way_that_is_swapped_is_told_of() throws Exception {
+    void a_swapped_symlink_on_the_path_is_reported() throws Exception {
         Path volume = Files.createDirectory(file.resolveSibling("volume"));
         version(volume, "..1", "one");
         Files.createSymbolicLink(volume.resolve("..data"), Path.of("..1"));
@@ -124,12 +124,12 @@ class ConfigWatchTest {
     }
 
     private static void swap(Path volume, String version) throws IOException {
-        Path young = Files.createSymbolicLink(volume.resolve("..data_tmp"), Path.of(version));
-        Files.move(young, volume.resolve("..data"), ATOMIC_MOVE, REPLACE_EXISTING);
+        Path temporary = Files.createSymbolicLink(volume.resolve("..data_tmp"), Path.of(version));
+        Files.move(temporary, volume.resolve("..data"), ATOMIC_MOVE, REPLACE_EXISTING);
     }
 
     @Test
-    void a_directory_on_the_way_that_goes_and_comes_back_is_told_of() throws Exception {
+    void a_parent_directory_that_is_moved_away_and_back_is_still_watched() throws Exception {
         watch(file);
         Path away = directory.toRealPath().resolve("away");
         Files.move(file.getParent(), away);
@@ -141,7 +141,7 @@ class ConfigWatchTest {
     }
 
     @Test
-    void a_link_to_the_file_elsewhere_is_followed_through_parents_and_absolute_paths() throws Exception {
+    void relative_and_absolute_symlinks_to_the_file_are_followed() throws Exception {
         Path elsewhere =
                 Files.createDirectories(directory.toRealPath().resolve("a").resolve("b"));
         Files.createSymbolicLink(elsewhere.resolve("up"), Path.of("..", "..", "etc"));

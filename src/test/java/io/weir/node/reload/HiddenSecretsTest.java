@@ -31,7 +31,7 @@ class HiddenSecretsTest {
     }
 
     @Test
-    void a_configuration_is_shown_without_its_secrets_and_sent_back_changes_nothing() {
+    void secrets_are_hidden_and_survive_a_round_trip() {
         Map<String, Object> shown = new FileCodec().tree(RUNNING);
         assertThat(shown.toString()).contains("admin-api").doesNotContain("s3cret");
         Map<String, Object> json = asInJson(shown);
@@ -60,7 +60,7 @@ class HiddenSecretsTest {
     }
 
     @Test
-    void a_key_in_a_file_takes_the_place_of_the_key() {
+    void a_key_file_replaces_the_inline_key() {
         Map<String, Object> settings = Map.of("admin-api", Map.of("enabled", true, "api-key-file", "/etc/weir/key"));
         assertThat(sent(Map.of("proxies", List.of(), "settings", settings))
                         .settings()
@@ -99,7 +99,7 @@ class HiddenSecretsTest {
     }
 
     @Test
-    void hidden_arguments_are_no_difference() {
+    void hidden_arguments_do_not_count_as_a_change() {
         Desired one = withCommands("\"db\" [\"/bin/check\" \"s3cret\"]");
         RunningConfig shown = RunningConfig.fromAdminApi(asInJson(new FileCodec().readOnlyTree(one)));
 

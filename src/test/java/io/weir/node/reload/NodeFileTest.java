@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The lists of a node without revisions. */
+/** Tests the client lists of a node without revisions. */
 class NodeFileTest {
 
     @TempDir

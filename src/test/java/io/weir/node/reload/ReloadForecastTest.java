@@ -31,7 +31,7 @@ class ReloadForecastTest {
     }
 
     @Test
-    void only_settings_that_need_a_restart_are_named() {
+    void only_settings_that_need_a_restart_are_reported() {
         Desired started = config(80, ":max-connections 1000");
 
         assertThat(refusals(started, started, config(81, ":max-connections 2000 :udp-timeout-sec 5")))
@@ -39,7 +39,7 @@ class ReloadForecastTest {
     }
 
     @Test
-    void with_revisions_the_proxies_may_be_those_of_the_start_or_those_in_force() {
+    void with_revisions_the_proxies_must_equal_the_initial_or_the_running_ones() {
         Desired started = config(80, ":revisions true");
         Desired served = config(81, ":revisions true");
 

@@ -14,7 +14,7 @@ class ReloadRequestsTest {
     private final Semaphore ends = new Semaphore(0);
 
     @Test
-    void however_many_come_while_one_runs_they_are_one_more() throws Exception {
+    void requests_during_a_reload_are_merged_into_one_more_reload() throws Exception {
         try (ReloadRequests requests = new ReloadRequests(this::reload).start()) {
             requests.request("SIGHUP");
             assertThat(begun.poll(10, TimeUnit.SECONDS)).isEqualTo("SIGHUP");
@@ -32,14 +32,14 @@ class ReloadRequestsTest {
     }
 
     @Test
-    void one_that_runs_is_waited_for_at_the_end_and_none_begins_any_more() throws Exception {
+    void close_waits_for_the_running_reload_and_later_requests_are_ignored() throws Exception {
         ReloadRequests requests = new ReloadRequests(this::reload).start();
         requests.request("SIGHUP");
         assertThat(begun.poll(10, TimeUnit.SECONDS)).isEqualTo("SIGHUP");
         requests.request("SIGHUP");
         Thread closing = Thread.ofVirtual().start(requests::close);
 
-        ends.release(2); // the second may have been taken before it was closed
+        ends.release(2); // the second reload may have started before close()
 
         assertThat(closing.join(java.time.Duration.ofSeconds(10))).isTrue();
         requests.request("SIGHUP");

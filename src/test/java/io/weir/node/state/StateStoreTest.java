@@ -45,14 +45,14 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Processes follow each other over one data path in memory and the same files. */
+/** Simulates successive processes that share an in-memory data path and the state files. */
 class StateStoreTest {
 
     private static final StateFile.Origin RESTART = new StateFile.Origin("boot-1", "/etc/weir/weir.edn", true);
     private static final StateFile.Origin REBOOT = new StateFile.Origin("boot-2", "/etc/weir/weir.edn", false);
     private static final Settings CHECKED = CheckedSettings.of(HealthCheck.DEFAULT);
 
-    /** As the first version of the format was written. Every later version must read it. */
+    /** A file in version 1 of the format. Every later version must read it. */
     private static final String VERSION_1 = """
             weir-state 1
             boot boot-1
@@ -83,34 +83,34 @@ class StateStoreTest {
     private final List<Node> nodes = new ArrayList<>();
     private long now = 1_000_000;
 
-    /** One process. It is never closed before the next one starts, as after a crash. */
+    /** One process. It is not closed before the next one starts, as after a crash. */
     private final class Node {
 
         final Engine engine = new Engine(dataplane, _ -> 0, TargetCounters.NONE, () -> now, Outbox.NONE);
-        final StateStore keeper;
+        final StateStore store;
 
         Node(StateFile.Origin origin, Desired desired) {
             nodes.forEach(earlier -> earlier.engine.close());
             nodes.add(this);
-            keeper = new StateStore(decisions(), observations(), origin, engine, Optional.empty());
-            keeper.restore(desired, Optional.of(dataplane.read()).filter(_ -> keeper.isInherited()), _ -> List.of());
+            store = new StateStore(decisions(), observations(), origin, engine, Optional.empty());
+            store.restore(desired, Optional.of(dataplane.read()).filter(_ -> store.isInherited()), _ -> List.of());
             engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2), "eth1", new Event.Link(3))));
             command(new Event.Apply(desired));
-            keeper.start();
+            store.start();
         }
 
         void command(Event.Command command) {
             CompletableFuture<Snapshot> answer = engine.submit(command);
             engine.runOnce(now);
             answer.join();
-            keeper.flush();
+            store.flush();
         }
 
         void found(int port, Status status) {
             engine.tell(new Event.HealthChanged(Map.of(
                     target(port), Optional.of(new Checked(status, status == Status.HEALTHY ? "" : "HTTP 500\nend")))));
             engine.runOnce(now);
-            keeper.flush();
+            store.flush();
         }
 
         void drain(int port) {
@@ -127,7 +127,7 @@ class StateStoreTest {
     @AfterEach
     void close() {
         nodes.forEach(node -> node.engine.close());
-        nodes.forEach(node -> node.keeper.close());
+        nodes.forEach(node -> node.store.close());
     }
 
     private Path decisions() {
@@ -172,7 +172,7 @@ class StateStoreTest {
     }
 
     @Test
-    void a_restart_writes_nothing_to_the_data_path_and_knows_every_reason() {
+    void a_restart_leaves_the_data_path_unchanged_and_restores_every_targets_state() {
         withEverything();
         Image before = dataplane.read();
 
@@ -191,7 +191,7 @@ class StateStoreTest {
 
     @Test
     void after_a_reboot_the_operators_decisions_hold_and_all_targets_are_unchecked() throws IOException {
-        withEverything().keeper.close();
+        withEverything().store.close();
         Files.delete(observations());
         dataplane = new MemoryDataplane();
 
@@ -209,11 +209,11 @@ class StateStoreTest {
     }
 
     @Test
-    void what_was_undone_or_removed_stays_forgotten_and_old_results_do_not_count_without_checks() {
+    void a_restart_restores_no_undone_drains_removed_targets_or_results_of_disabled_checks() {
         Node first = withEverything();
         first.command(new Event.Undrain(Optional.empty(), target(1).endpoint()));
         first.command(new Event.Apply(ten(CHECKED, 1, 20)));
-        first.keeper.close();
+        first.store.close();
 
         Node node = new Node(RESTART, ten(Settings.DEFAULT));
 
@@ -230,7 +230,7 @@ class StateStoreTest {
         "boot-1, /etc/weir/other.edn, false, false",
         "boot-1, '', false, false"
     })
-    void only_another_load_balancer_in_the_place_of_a_detached_one_begins_without_drains(
+    void drains_are_dropped_only_if_another_configuration_replaces_a_detached_data_path(
             String boot, String file, boolean isAdopted, boolean isKept) {
         new Node(RESTART, ten(Settings.DEFAULT)).drain(1);
 
@@ -240,7 +240,7 @@ class StateStoreTest {
     }
 
     @Test
-    void every_line_of_version_1_is_read_and_written_again_as_it_was() {
+    void every_line_of_version_1_survives_a_round_trip() {
         StateLines format = new StateLines(500, 49_500);
         StoredState state = StoredState.empty();
         List<String> lines = VERSION_1.lines().toList();
@@ -254,13 +254,13 @@ class StateStoreTest {
     }
 
     @Test
-    void a_file_of_version_1_opens_whole() throws IOException {
+    void a_file_of_version_1_is_restored_completely() throws IOException {
         Files.createDirectories(decisions().getParent());
         Files.writeString(decisions(), VERSION_1);
 
         Node node = new Node(REBOOT, ten(Settings.DEFAULT));
 
-        assertThat(node.keeper.trouble()).isEmpty();
+        assertThat(node.store.trouble()).isEmpty();
         assertThat(node.reasons())
                 .startsWith("drained", "drained", "administratively down", "circuit open: opened by the operator");
     }
@@ -276,8 +276,8 @@ class StateStoreTest {
 
     @ParameterizedTest
     @MethodSource("unreadable")
-    void a_file_that_cannot_be_read_is_applied_in_no_part_and_is_kept_and_named_until_it_is_removed(
-            String text, String why) throws IOException {
+    void an_unreadable_file_is_ignored_renamed_and_reported_until_it_is_removed(String text, String why)
+            throws IOException {
         Files.createDirectories(decisions().getParent());
         Files.writeString(decisions(), text);
         Path aside = directory.resolve("lib/state.unread");
@@ -286,40 +286,40 @@ class StateStoreTest {
         assertThat(node.reasons()).containsOnly("as configured");
         node.drain(2);
 
-        assertThat(node.keeper.trouble().orElseThrow()).contains(why, aside.toString());
+        assertThat(node.store.trouble().orElseThrow()).contains(why, aside.toString());
         assertThat(aside).hasContent(text);
-        assertThat(new Node(RESTART, ten(Settings.DEFAULT)).keeper.trouble().orElseThrow())
+        assertThat(new Node(RESTART, ten(Settings.DEFAULT)).store.trouble().orElseThrow())
                 .contains(aside.toString());
         Files.delete(aside);
-        assertThat(node.keeper.trouble()).isEmpty();
+        assertThat(node.store.trouble()).isEmpty();
     }
 
     @Test
-    void a_drain_that_cannot_be_stored_holds_and_is_named_until_it_is_stored() throws IOException {
+    void a_drain_that_cannot_be_stored_takes_effect_and_is_reported_until_it_is_stored() throws IOException {
         Files.writeString(decisions().getParent(), "a file in the place of the directory");
         Node node = new Node(RESTART, ten(Settings.DEFAULT));
-        node.keeper.flush();
-        assertThat(node.keeper.trouble()).isEmpty();
+        node.store.flush();
+        assertThat(node.store.trouble()).isEmpty();
 
         node.drain(1);
         assertThat(node.reasons()).startsWith("drained");
-        assertThat(node.keeper.trouble().orElseThrow()).startsWith("cannot write " + decisions());
+        assertThat(node.store.trouble().orElseThrow()).startsWith("cannot write " + decisions());
 
         Files.delete(decisions().getParent());
-        node.keeper.flush();
-        assertThat(node.keeper.trouble()).isEmpty();
+        node.store.flush();
+        assertThat(node.store.trouble()).isEmpty();
         assertThat(decisions()).content().contains("drain web 127.0.0.1:1 ");
     }
 
     @Test
-    void the_tables_of_a_version_that_stored_nothing_tell_what_was_drained_and_what_was_dead() throws IOException {
+    void drains_and_health_are_inferred_from_the_tables_of_a_version_without_state_files() throws IOException {
         try (ServerSocket alive = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
             int port = alive.getLocalPort();
             Node earlier = new Node(RESTART, ten(CHECKED, port));
             IntStream.rangeClosed(2, 10)
                     .forEach(other -> earlier.found(other, other == 2 ? Status.UNHEALTHY : Status.HEALTHY));
             earlier.drain(port);
-            earlier.keeper.close();
+            earlier.store.close();
             Files.delete(decisions());
             Files.delete(observations());
 
@@ -331,11 +331,11 @@ class StateStoreTest {
                             "unhealthy: connection refused",
                             "unhealthy: not checked yet",
                             "took over from drained and unhealthy targets");
-            node.keeper.flush();
+            node.store.flush();
             StoredState stored = new StateFile(decisions(), RESTART, new StateLines(0, Long.MAX_VALUE)).read();
             assertThat(stored.drains()).containsOnlyKeys(target(port));
             assertThat(stored.shareable().drains())
-                    .as("a guess is not told to peers")
+                    .as("guessed drains are not sent to peers")
                     .isEmpty();
         }
     }
