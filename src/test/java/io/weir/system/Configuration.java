@@ -131,7 +131,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         return "{" + String.join("\n   ", lines) + "}";
     }
 
-    private static String listen(Service service, String proxy) {
+    private String listen(Service service, String proxy) {
         List<String> interfaces = new ArrayList<>(List.of("eth0"));
         if (service.has(HAIRPIN) && service.has(GATEWAY)) {
             interfaces.add("eth1");
