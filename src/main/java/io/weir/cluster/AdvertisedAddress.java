@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The address where peers reach this node. If the settings have none, it is derived, because peers cannot connect to
- * 0.0.0.0.
+ * Finds the address where peers reach this node. If none is configured, one is derived from the host's network, because
+ * peers cannot connect to 0.0.0.0.
  */
 public final class AdvertisedAddress {
 
@@ -27,18 +27,19 @@ public final class AdvertisedAddress {
      */
     static IpAddress of(Cluster settings) {
         IpAddress bind = settings.bindAddress();
-        Optional<IpAddress> said =
+        Optional<IpAddress> configured =
                 settings.advertiseAddress().or(() -> Optional.of(bind).filter(address -> !address.isUnspecified()));
-        return said.or(() -> towards(settings.seeds(), bind.family()))
+        return configured
+                .or(() -> towards(settings.seeds(), bind.family()))
                 .or(() -> ofInterface(bind.family()))
                 .orElseThrow(() -> new IllegalStateException(
                         "this host has no address that peers could reach: write an :advertise-address"));
     }
 
     /**
-     * The settings with the address that {@code :bind-address :auto} stands for on this host.
+     * Resolves {@code :bind-address :auto} to an address of this host.
      *
-     * @throws IllegalStateException if there is none
+     * @throws IllegalStateException if the host has no suitable address
      */
     public static Cluster bound(Cluster settings) {
         if (!settings.findsBindAddress()) {
@@ -83,7 +84,7 @@ public final class AdvertisedAddress {
         try (DatagramSocket socket = new DatagramSocket()) {
             socket.connect(to);
             return Optional.of(IpAddress.of(socket.getLocalAddress())).filter(address -> !address.isUnspecified());
-        } catch (IOException | RuntimeException noWay) {
+        } catch (IOException | RuntimeException noRoute) {
             return Optional.empty();
         }
     }

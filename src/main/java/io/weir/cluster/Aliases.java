@@ -8,9 +8,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Addresses that lead to a member and are not its own: host names, VIPs, translated addresses. Messages to them go to the
- * member's own address, because a node takes one connection of each kind from a peer: a second one would end the first.
- * An alias is tried again after a while, because a VIP moves. Time is an argument, in nanoseconds of a monotonic clock.
+ * Maps aliases of members (host names, VIPs, NAT addresses) to their advertised addresses. Messages must go to the
+ * advertised address, because a node accepts only one connection of each kind from a peer, and a second would close the
+ * first. Aliases expire, because a VIP can move. Times are nanoseconds of a monotonic clock.
  */
 final class Aliases {
 
@@ -25,13 +25,13 @@ final class Aliases {
 
     private record Alias(PeerAddress own, long since) {}
 
-    /** @param isMember whether another node that is a member has an address */
+    /** @param isMember tests whether an address belongs to another member */
     Aliases(PeerAddress self, Predicate<PeerAddress> isMember) {
         this.self = self;
         this.isMember = isMember;
     }
 
-    /** A node has answered at an address. */
+    /** Records the advertised address of the node that answered at a dialed address. */
     synchronized void answered(PeerAddress called, PeerAddress own, long now) {
         aliases.remove(called);
         if (!own.equals(called)) {
@@ -42,7 +42,9 @@ final class Aliases {
         }
     }
 
-    /** The own address of the member, maybe this node, that has answered at this address lately; otherwise the same. */
+    /**
+     * The advertised address of the member (or this node) that recently answered at an address, or else the argument.
+     */
     PeerAddress resolve(PeerAddress called, long now) {
         Optional<Alias> alias;
         synchronized (this) {

@@ -22,7 +22,7 @@ final class AllowlistCodec implements MessageCodec {
         this.sightings = sightings;
     }
 
-    /** @throws IllegalArgumentException if it contains a class that is not allowed */
+    /** @throws IllegalArgumentException if the message contains a class that is not on the allowlist */
     byte[] bytes(Message message) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(256);
         try (AllowlistOutput out = new AllowlistOutput(bytes, sightings)) {

@@ -13,19 +13,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class AllowlistInput implements ObjectInput {
 
-    /** Deepest nesting. A gossiped member record has six levels. */
-    private static final int DEEPEST = 8;
+    /** Maximum nesting depth. A gossiped member record has six levels. */
+    private static final int MAX_DEPTH = 8;
 
     private final DataInputStream in;
-    private Place place = new Place(Message.class, 0);
+    private Context context = new Context(Message.class, 0);
 
     /** The object that is being read. */
-    private static final class Place {
+    private static final class Context {
         private final Class<?> type;
         private final int depth;
         private int objects;
 
-        Place(Class<?> type, int depth) {
+        Context(Class<?> type, int depth) {
             this.type = type;
             this.depth = depth;
         }
@@ -37,7 +37,7 @@ final class AllowlistInput implements ObjectInput {
 
     @Override
     public @Nullable Object readObject() throws IOException {
-        boolean mayBeNull = MessageAllowlist.mayLack(place.type, place.objects++);
+        boolean mayBeNull = MessageAllowlist.mayBeNull(context.type, context.objects++);
         int form = in.readByte();
         if (form == AllowlistOutput.NULL && !mayBeNull) {
             throw new IllegalArgumentException("something is missing in a message");
@@ -60,9 +60,9 @@ final class AllowlistInput implements ObjectInput {
 
     private Object readKnown() throws IOException {
         Externalizable object = MessageAllowlist.create(in.readByte());
-        Place outer = place;
-        place = new Place(object.getClass(), outer.depth + 1);
-        if (place.depth > DEEPEST) {
+        Context outer = context;
+        context = new Context(object.getClass(), outer.depth + 1);
+        if (context.depth > MAX_DEPTH) {
             throw new IllegalArgumentException("a message in a message in a message");
         }
         try {
@@ -71,17 +71,17 @@ final class AllowlistInput implements ObjectInput {
             throw new IllegalArgumentException("something stands where something else should", wrong);
         }
         if (object instanceof Message message) {
-            MessageAllowlist.requireWhole(message, outer.type);
+            MessageAllowlist.requireValid(message, outer.type);
         }
-        place = outer;
+        context = outer;
         return object;
     }
 
-    /** In all classes but one, each number is the count of elements that follow, which have at least one byte each. */
+    /** In every class but the member record, an int is an element count. Each element takes at least one byte. */
     @Override
     public int readInt() throws IOException {
         int number = in.readInt();
-        return MessageAllowlist.countsWith(place.type) ? count(number) : number;
+        return MessageAllowlist.intsAreCounts(context.type) ? count(number) : number;
     }
 
     private int count(int number) throws IOException {

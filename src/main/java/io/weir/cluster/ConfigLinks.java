@@ -17,7 +17,7 @@ public final class ConfigLinks {
 
     private final Membership membership;
     private final Links links;
-    private final Map<NodeId, Boolean> able = new ConcurrentHashMap<>();
+    private final Map<NodeId, Boolean> supportsConfig = new ConcurrentHashMap<>();
     private volatile BiConsumer<NodeId, byte[]> receiver = (_, _) -> {};
 
     ConfigLinks(Membership membership, Links links) {
@@ -26,28 +26,28 @@ public final class ConfigLinks {
     }
 
     void met(Identity peer) {
-        able.put(peer.node(), peer.takesConfigLinks());
+        supportsConfig.put(peer.node(), peer.takesConfigLinks());
     }
 
     void frame(NodeId peer, byte[] frame) {
         receiver.accept(peer, frame);
     }
 
-    /** @param consumer throws IllegalArgumentException for a malformed frame */
+    /** @param consumer receives the frames, and throws IllegalArgumentException for a malformed one */
     public void onFrame(BiConsumer<NodeId, byte[]> consumer) {
         receiver = consumer;
     }
 
-    /** The living peers, without those that are known to be of an earlier version. */
+    /** The live peers, except those known to run a version without configuration links. */
     public Set<NodeId> peers() {
         Set<NodeId> peers = new TreeSet<>(membership.present());
-        peers.removeIf(peer -> peer.equals(membership.self()) || !able.getOrDefault(peer, true));
+        peers.removeIf(peer -> peer.equals(membership.self()) || !supportsConfig.getOrDefault(peer, true));
         return peers;
     }
 
     /** Never blocks. Returns false if the frame is dropped. */
     public boolean send(NodeId peer, byte[] frame) {
-        return able.getOrDefault(peer, false)
+        return supportsConfig.getOrDefault(peer, false)
                 && frame.length <= LinkKind.CONFIG.frameBytes()
                 && membership
                         .addressOf(peer)

@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Keeps a link for flow replication to each member. Replication gets all events of a peer in order. */
+/** Keeps a flow replication link to each member, and passes each peer's events to the replication in order. */
 final class FlowLinks implements AutoCloseable {
 
     private final Links links;
@@ -25,12 +25,12 @@ final class FlowLinks implements AutoCloseable {
     private Optional<Replication> replication = Optional.empty();
     private volatile Optional<PersistenceExchange> persistence = Optional.empty();
 
-    /** The link to one process of a node, and whether replication knows that it is up. */
+    /** The link to one process of a node. {@code up} is the state that was last reported to the replication. */
     private static final class Route {
         private final PeerAddress address;
         private Optional<OutgoingLink> link = Optional.empty();
         private boolean up;
-        private boolean over;
+        private boolean closed;
 
         Route(PeerAddress address) {
             this.address = address;
@@ -41,7 +41,7 @@ final class FlowLinks implements AutoCloseable {
         this.links = links;
     }
 
-    /** Starts replication over links to all current and future members. */
+    /** Starts replication closed links to all current and future members. */
     synchronized void replicate(Replication listener) {
         replication = Optional.of(listener);
         routes.forEach(this::dial);
@@ -51,7 +51,7 @@ final class FlowLinks implements AutoCloseable {
         persistence = Optional.of(exchange);
     }
 
-    /** A node joined or restarted. */
+    /** Opens a link to a node that joined or restarted. */
     synchronized void to(NodeId node, PeerAddress address) {
         end(node);
         Route route = new Route(address);
@@ -77,7 +77,7 @@ final class FlowLinks implements AutoCloseable {
     }
 
     private synchronized void isUp(NodeId node, Route route, Identity peer) {
-        if (!route.over && peer.node().equals(node)) {
+        if (!route.closed && peer.node().equals(node)) {
             route.up = true;
             Link link = new Link(node, route, holds(peer), peer.readsCloseFlags());
             replication.ifPresent(listener -> listener.up(link));
@@ -100,13 +100,11 @@ final class FlowLinks implements AutoCloseable {
         }
     }
 
-    /** A node left on purpose. */
     synchronized void left(NodeId node) {
         end(node);
         replication.ifPresent(listener -> listener.left(node));
     }
 
-    /** A node died. */
     synchronized void dead(NodeId node, Set<NodeId> survivors) {
         end(node);
         replication.ifPresent(listener -> listener.dead(node, survivors));
@@ -114,7 +112,7 @@ final class FlowLinks implements AutoCloseable {
 
     private void end(NodeId node) {
         Optional.ofNullable(routes.remove(node)).ifPresent(route -> {
-            route.over = true;
+            route.closed = true;
             isDown(node, route);
             route.link.ifPresent(links::release);
         });

@@ -8,15 +8,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes gossip to another thread, because scalecube's thread also answers pings and must not wait. Gossip without room
- * is dropped and counted.
+ * Passes gossip to another thread, because scalecube's thread also answers pings and must not block. If the queue is
+ * full, gossip is dropped and counted.
  */
 final class GossipQueue implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(GossipQueue.class);
-    private static final int WAITING = 8192;
+    private static final int CAPACITY = 8192;
 
-    private final BlockingQueue<byte[]> waiting = new ArrayBlockingQueue<>(WAITING);
+    private final BlockingQueue<byte[]> waiting = new ArrayBlockingQueue<>(CAPACITY);
     private final AtomicLong lost = new AtomicLong();
     private final Thread thread;
     private volatile Consumer<byte[]> consumer = _ -> {};
@@ -25,8 +25,8 @@ final class GossipQueue implements AutoCloseable {
         this.thread = Thread.ofVirtual().name("weir-gossip").start(this::run);
     }
 
-    void consumer(Consumer<byte[]> young) {
-        consumer = young;
+    void consumer(Consumer<byte[]> receiver) {
+        consumer = receiver;
     }
 
     void offer(byte[] gossip) {
@@ -45,8 +45,8 @@ final class GossipQueue implements AutoCloseable {
                 byte[] gossip = waiting.take();
                 try {
                     consumer.accept(gossip);
-                } catch (RuntimeException ours) {
-                    LOG.error("cluster: a gossip could not be worked on", ours);
+                } catch (RuntimeException bug) {
+                    LOG.error("cluster: a gossip could not be worked on", bug);
                 }
             }
         } catch (InterruptedException ended) {

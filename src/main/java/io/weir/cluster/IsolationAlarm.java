@@ -16,14 +16,14 @@ final class IsolationAlarm {
         OVER
     }
 
-    private final long patience;
+    private final long delayNanos;
     private long since;
     private boolean alone = true;
     private volatile boolean raised;
 
-    /** @param now monotonic clock in nanoseconds */
-    IsolationAlarm(Duration patience, long now) {
-        this.patience = patience.toNanos();
+    /** @param now the monotonic clock, in nanoseconds */
+    IsolationAlarm(Duration delayNanos, long now) {
+        this.delayNanos = delayNanos.toNanos();
         this.since = now;
     }
 
@@ -33,15 +33,14 @@ final class IsolationAlarm {
             since = now;
         }
         alone = isAlone;
-        boolean lasts = alone && now - since >= patience;
-        if (lasts == raised) {
+        boolean isOverdue = alone && now - since >= delayNanos;
+        if (isOverdue == raised) {
             return Change.NONE;
         }
-        raised = lasts;
-        return lasts ? Change.ALONE : Change.OVER;
+        raised = isOverdue;
+        return isOverdue ? Change.ALONE : Change.OVER;
     }
 
-    /** Whether the alarm is raised. */
     boolean isRaised() {
         return raised;
     }

@@ -23,21 +23,23 @@ import reactor.core.publisher.MonoSink;
 import reactor.core.publisher.Sinks;
 
 /**
- * Sends scalecube's messages over links. A message is queued or refused at once. Being queued does not mean that it
- * arrives, and scalecube does not expect that.
+ * Sends scalecube's messages over links. A message is queued or refused at once; scalecube does not expect reliable
+ * delivery.
  *
- * <p>Each time scalecube sends its member table to a node, the same message goes to a missing peer. So the parts of a
- * divided cluster find each other again, even if no seed names them.
+ * <p>Each time scalecube sends its member table to a node, a copy goes to some missing peers. That is how the parts of
+ * a partitioned cluster find each other again, even if they are not seeds.
  */
 final class LinkTransport implements Transport {
 
-    /** A pseudo seed for missing peers. With it, scalecube always has a node to send its table to. */
+    /**
+     * A pseudo seed that stands for the missing peers, so that scalecube always has a node to send its member table to.
+     */
     static final String MISSING = "missing:1";
 
-    /** Far more than are queued normally. Messages beyond it are dropped, as on a bad network. */
-    private static final int WAITING = 16_384;
+    /** Maximum number of queued messages, far more than usual. Further messages are dropped, as on a bad network. */
+    private static final int QUEUE_CAPACITY = 16_384;
 
-    private static final Duration EMITTING = Duration.ofSeconds(3);
+    private static final Duration EMIT_TIMEOUT = Duration.ofSeconds(3);
 
     private final String address;
     private final Links links;
@@ -46,14 +48,14 @@ final class LinkTransport implements Transport {
     private final Supplier<Collection<PeerAddress>> missing;
     private final Sinks.Many<Message> arrived = Sinks.many().multicast().directBestEffort();
 
-    /** Waiting requests by correlation id. Indirect pings of the same member share one id. */
-    private final Map<String, List<MonoSink<Message>>> asked = new ConcurrentHashMap<>();
+    /** Pending requests by correlation id. Indirect pings of the same member share one id. */
+    private final Map<String, List<MonoSink<Message>>> pending = new ConcurrentHashMap<>();
 
     private volatile boolean stopped;
 
     /**
-     * @param resolver returns the address where the node at an address is reached
-     * @param missing returns some peers that should be members and are not, different ones each time
+     * @param resolver maps an alias to the member's advertised address
+     * @param missing returns the next few missing peers to contact
      */
     LinkTransport(
             PeerAddress address,
@@ -83,7 +85,7 @@ final class LinkTransport implements Transport {
         return Mono.fromRunnable(() -> {
             stopped = true;
             synchronized (arrived) {
-                arrived.emitComplete(Sinks.EmitFailureHandler.busyLooping(EMITTING));
+                arrived.emitComplete(Sinks.EmitFailureHandler.busyLooping(EMIT_TIMEOUT));
             }
         });
     }
@@ -116,7 +118,7 @@ final class LinkTransport implements Transport {
         }
     }
 
-    /** @throws IllegalArgumentException if it is not an address */
+    /** @throws IllegalArgumentException if the text is not a host and port */
     static PeerAddress parse(String text) {
         String host = Transport.parseHost(text);
         boolean inBrackets = host.startsWith("[") && host.endsWith("]");
@@ -130,7 +132,7 @@ final class LinkTransport implements Transport {
         }
         String id = String.valueOf(request.correlationId());
         return Mono.create(sink -> {
-            asked.computeIfAbsent(id, _ -> new CopyOnWriteArrayList<>()).add(sink);
+            pending.computeIfAbsent(id, _ -> new CopyOnWriteArrayList<>()).add(sink);
             sink.onDispose(() -> forget(id, sink));
             try {
                 send(parse(to), codec.bytes(request));
@@ -141,7 +143,7 @@ final class LinkTransport implements Transport {
     }
 
     private void forget(String id, MonoSink<Message> sink) {
-        asked.computeIfPresent(id, (_, sinks) -> {
+        pending.computeIfPresent(id, (_, sinks) -> {
             sinks.remove(sink);
             return sinks.isEmpty() ? null : sinks;
         });
@@ -149,22 +151,22 @@ final class LinkTransport implements Transport {
 
     @Override
     public Flux<Message> listen() {
-        return arrived.asFlux().onBackpressureBuffer(WAITING, BufferOverflowStrategy.DROP_LATEST);
+        return arrived.asFlux().onBackpressureBuffer(QUEUE_CAPACITY, BufferOverflowStrategy.DROP_LATEST);
     }
 
     /**
-     * Takes a message from a peer.
+     * Handles a message from a peer.
      *
-     * @throws IllegalArgumentException if it is malformed
+     * @throws IllegalArgumentException if the message is malformed
      */
     void receive(byte[] bytes) {
         Message message = codec.message(bytes);
         Optional.ofNullable(message.correlationId())
-                .map(asked::remove)
+                .map(pending::remove)
                 .ifPresent(sinks -> sinks.forEach(sink -> sink.success(message)));
         synchronized (arrived) {
             if (!stopped) {
-                arrived.emitNext(message, Sinks.EmitFailureHandler.busyLooping(EMITTING));
+                arrived.emitNext(message, Sinks.EmitFailureHandler.busyLooping(EMIT_TIMEOUT));
             }
         }
     }

@@ -9,20 +9,20 @@ import java.util.UUID;
  * A node of the cluster, as seen by this node.
  *
  * @param boot a new id for each start of the process
- * @param address address where peers reach it
- * @param since time since it entered its state
+ * @param address the address where peers reach the node
+ * @param since the time since the node entered its state
  */
 public record Member(NodeId node, UUID boot, PeerAddress address, State state, Duration since) {
 
     public enum State {
         ALIVE,
-        /** It does not answer, but may still report that it is alive. */
+        /** The node does not answer, but can still refute the suspicion. */
         SUSPECT,
         DEAD,
-        /** It left on purpose. */
+        /** The node shut down cleanly. */
         LEFT;
 
-        /** Whether it is a member now. */
+        /** Whether a node in this state is a member. */
         public boolean isPresent() {
             return this == ALIVE || this == SUSPECT;
         }

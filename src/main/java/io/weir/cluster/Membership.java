@@ -34,17 +34,12 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The members of the cluster and the links to them. A node without peers works alone and keeps searching.
- *
- * <p>Two nodes with the same name notice it when one connects to the other. The one that started later leaves the
- * cluster.
- */
+/** The members of the cluster and the links to them. A node without peers works alone and keeps searching. */
 public final class Membership implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
-    /** Largest gossip in bytes; each gossip is sent to every node several times. */
+    /** Maximum size of a gossip message in bytes. Each is sent to every node several times. */
     private static final int LARGEST_GOSSIP = 32 << 10;
 
     private final NodeId self;
@@ -71,8 +66,8 @@ public final class Membership implements AutoCloseable {
     /**
      * Opens the port for peers; {@link #start} joins the cluster.
      *
-     * @param hostName what people call this node; empty: its id
-     * @throws IllegalStateException if the port cannot be opened or a setting is wrong; the message says what to do
+     * @param hostName the node's display name; if empty, its id is used
+     * @throws IllegalStateException if the port cannot be opened or a setting is wrong
      */
     public Membership(NodeId self, Optional<String> hostName, Cluster settings, Keyring keyring) {
         Swim.requireHostName();
@@ -94,11 +89,7 @@ public final class Membership implements AutoCloseable {
                 self, boot, seeds, settings.gossip(), settings.detection(), transport, codec, new NetworkEvents());
     }
 
-    /**
-     * Checks that this host has a name and an address for a cluster.
-     *
-     * @throws IllegalStateException if it has not
-     */
+    /** @throws IllegalStateException if this host lacks the name or the address that a cluster needs */
     public static void requireHost(Cluster settings) {
         Swim.requireHostName();
         AdvertisedAddress.of(AdvertisedAddress.bound(settings));
@@ -133,12 +124,12 @@ public final class Membership implements AutoCloseable {
                 self, boot, address, Duration.ofNanos(System.nanoTime() - started), hostName, standing.get());
     }
 
-    /** @param present what this node tells each caller; must not block */
+    /** @param present supplies the standing that is sent in each handshake; must not block */
     public void reportStanding(Supplier<Identity.Standing> present) {
         standing = present;
     }
 
-    /** Searches for peers in another thread: a node without peers works alone. */
+    /** Starts searching for peers in the background. */
     public void start() {
         links.start();
         Thread.ofVirtual().name("weir-cluster-start").start(() -> {
@@ -159,7 +150,7 @@ public final class Membership implements AutoCloseable {
         return boot;
     }
 
-    /** All members, this node included, and the last ones that died or left; sorted by name. */
+    /** All members including this node, and recently dead or departed nodes, sorted by id. */
     public List<Member> members() {
         List<Member> members = new ArrayList<>(peers.view(System.nanoTime()));
         members.add(new Member(self, boot, address, Member.State.ALIVE, Duration.ofNanos(System.nanoTime() - started)));
@@ -167,7 +158,7 @@ public final class Membership implements AutoCloseable {
         return List.copyOf(members);
     }
 
-    /** What people call a node: its host name, with its id if two are alike. The id if it has no other name. */
+    /** A node's display name. See {@link NodeNames}. */
     public String nameOf(NodeId node) {
         return names.of(node, members().stream().map(Member::node).toList());
     }
@@ -184,11 +175,7 @@ public final class Membership implements AutoCloseable {
         return events.subscribe(capacity);
     }
 
-    /**
-     * Sends a gossip to all nodes. It may arrive twice, in any order or not at all.
-     *
-     * @param content at most 32 KiB
-     */
+    /** Gossips at most 32 KiB to all nodes. The message may arrive twice, out of order or not at all. */
     public void gossip(byte[] content) {
         if (content.length > LARGEST_GOSSIP) {
             throw new IllegalArgumentException("a gossip of " + content.length + " bytes");
@@ -196,21 +183,17 @@ public final class Membership implements AutoCloseable {
         swim.gossip(content);
     }
 
-    /** Sets the receiver of gossip; called by one thread. */
+    /** Sets the receiver of gossip, which is always called by the same thread. */
     public void onGossip(Consumer<byte[]> consumer) {
         gossips.consumer(consumer);
     }
 
-    /** Number of received gossips that were dropped because the queue was full. */
+    /** The number of received gossip messages that were dropped because the queue was full. */
     public long lostGossip() {
         return gossips.lost();
     }
 
-    /**
-     * Sends facts to one node. Never blocks.
-     *
-     * @return false if the node is not a member or the queue is full; nothing is sent
-     */
+    /** Sends facts to one node without blocking. Returns false if the node is not a member or the queue is full. */
     public boolean sendFacts(NodeId peer, byte[] frame) {
         return addressOf(peer)
                 .map(there -> links.send(DialTarget.node(peer, there), LinkKind.FACTS, frame))
@@ -227,12 +210,12 @@ public final class Membership implements AutoCloseable {
         flows.replicate(replication);
     }
 
-    /** Exchanges stored clients over the links for flows. Call it before {@link #start}. */
+    /** Exchanges stored persistence entries over the flow links. Call this before {@link #start}. */
     public void sharePersistence(PersistenceExchange exchange) {
         flows.share(exchange);
     }
 
-    /** Changes the keys and requirements of all links. No queued frame is lost to a peer that fulfils them. */
+    /** Changes the keys and requirements of all links. Frames queued for peers that meet them are not lost. */
     public void use(Keyring keyring, Cluster settings) {
         links.use(security(keyring, settings));
     }
@@ -241,17 +224,17 @@ public final class Membership implements AutoCloseable {
         return new LinkSecurity(keyring, settings.requireForwardSecrecy());
     }
 
-    /** The peers that speak a version without forward secrecy. */
+    /** The peers that run a version without forward secrecy. */
     public Set<NodeId> withoutForwardSecrecy() {
         return links.withoutForwardSecrecy();
     }
 
-    /** Changes the seeds. scalecube may keep asking a removed one until the next start. */
+    /** Changes the seeds. scalecube may keep contacting a removed seed until the next start. */
     public void seeds(List<Seed> seeds) {
         search.seeds(others(seeds));
     }
 
-    /** Stops listing and expecting a node that is dead or has left. Returns false for any other. It can join again. */
+    /** Stops listing and expecting a dead or departed node, until it joins again. Returns false for any other node. */
     public boolean forget(NodeId node) {
         Optional<PeerAddress> gone = peers.forget(node);
         // A replacement node may have taken over the address.
@@ -260,7 +243,6 @@ public final class Membership implements AutoCloseable {
         return gone.isPresent();
     }
 
-    /** Number of refused connections and frames for a reason. */
     public long refused(LinkRefusal refusal) {
         return links.refused(refusal);
     }
@@ -269,7 +251,7 @@ public final class Membership implements AutoCloseable {
         return configs;
     }
 
-    /** Where peers reach this node. */
+    /** The address where peers reach this node. */
     public PeerAddress address() {
         return address;
     }
@@ -278,17 +260,14 @@ public final class Membership implements AutoCloseable {
         return peers.address(peer);
     }
 
-    /** Called every second. */
+    /** Runs the periodic checks and returns the missing peers to contact. Called every second. */
     private List<PeerAddress> missing() {
         change(Roster::expire);
         log.withoutForwardSecrecy(links.withoutForwardSecrecy());
         return search.next(present().size() > 1, links);
     }
 
-    /**
-     * The seeds that do not answer, with reasons, once this node has been without peers for a push-pull interval. Empty
-     * if it has peers or no seeds.
-     */
+    /** Why each seed fails to answer. Empty unless this node has had seeds but no peers for a push-pull interval. */
     public Optional<String> alone() {
         return search.alone(links);
     }
@@ -326,7 +305,7 @@ public final class Membership implements AutoCloseable {
         flows.close();
     }
 
-    /** Address of an older node with this node's name. This node is out of the cluster until it is restarted. */
+    /** The address of an older node with the same name. If present, this node stays out until it is restarted. */
     public Optional<PeerAddress> olderNamesake() {
         return clash.older();
     }
@@ -338,7 +317,6 @@ public final class Membership implements AutoCloseable {
         disconnect();
     }
 
-    /** Closes all links. */
     void disconnect() {
         flows.close();
         links.close();
@@ -363,7 +341,9 @@ public final class Membership implements AutoCloseable {
             }
         }
 
-        /** Facts and flows are identified by the node's name, so they are accepted only from the node that holds it. */
+        /**
+         * Facts and flows are attributed by node name, so they are accepted only from the current holder of the name.
+         */
         @Override
         public boolean accepts(LinkKind kind, Identity peer) {
             return kind == LinkKind.CONTROL || !peers.isTaken(peer.node(), peer.boot(), peer.address());

@@ -9,24 +9,23 @@ public sealed interface MembershipEvent {
 
     NodeId node();
 
-    /** The node is a member now. */
     record Joined(NodeId node, UUID boot, PeerAddress address) implements MembershipEvent {}
 
     /** The node restarted before it was declared dead. */
     record Restarted(NodeId node, UUID boot, PeerAddress address) implements MembershipEvent {}
 
-    /** The node does not answer. */
+    /** The node has stopped answering. */
     record Suspected(NodeId node) implements MembershipEvent {}
 
     /** The node answers again. */
     record Recovered(NodeId node) implements MembershipEvent {}
 
-    /** The node left on purpose. */
+    /** The node shut down cleanly. */
     record Left(NodeId node) implements MembershipEvent {}
 
-    /** The node's process is dead. */
+    /** The node was declared dead. */
     record Died(NodeId node, UUID boot, PeerAddress address) implements MembershipEvent {}
 
-    /** Another node at this address has the same name. It is not a member while the first one is alive. */
+    /** A second node with the same name has appeared at this address. It cannot join while the first is alive. */
     record NameTaken(NodeId node, PeerAddress address) implements MembershipEvent {}
 }

@@ -40,7 +40,7 @@ final class MembershipLog {
         }
     }
 
-    /** Logs each peer once. */
+    /** Warns once about each peer. */
     void withoutForwardSecrecy(Set<NodeId> peers) {
         for (NodeId peer : peers) {
             if (old.add(peer)) {

@@ -18,8 +18,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * The classes that messages between nodes may contain, each with a number. scalecube's classes read and write
- * themselves field by field, and create their parts through this list. So a class is never loaded by a name from a
+ * The classes that messages between nodes may contain, each identified by a number. scalecube's classes serialize
+ * themselves field by field and create their fields through this list, so no class is ever loaded by a name from a
  * message.
  */
 final class MessageAllowlist {
@@ -29,7 +29,7 @@ final class MessageAllowlist {
 
     private static final String PACKAGE = "io.scalecube.cluster.";
 
-    /** Classes that write themselves. Their order is part of the protocol. */
+    /** The {@link Externalizable} classes. Their order is part of the protocol. */
     private static final List<Class<?>> OWN_FORM = List.of(
             Message.class,
             Member.class,
@@ -43,7 +43,7 @@ final class MessageAllowlist {
 
     private static final List<Class<?>> ENUMS = List.of(MemberStatus.class, hidden("fdetector.PingData$AckType"));
 
-    /** The class of each message's content. */
+    /** The class of a message's content, by the message's qualifier. */
     private static final Map<String, Class<?>> CONTENT = Map.of(
             FailureDetectorImpl.PING,
             hidden("fdetector.PingData"),
@@ -79,7 +79,7 @@ final class MessageAllowlist {
     private static final List<Constructor<?>> CONSTRUCTORS =
             OWN_FORM.stream().<Constructor<?>>map(MessageAllowlist::constructor).toList();
 
-    /** @param incarnation the member's own counter; the state with the higher one is newer */
+    /** A member's state in a message. Of two states, the one with the higher incarnation is newer. */
     record Sighting(Member member, MemberStatus status, int incarnation) {}
 
     private MessageAllowlist() {}
@@ -112,7 +112,7 @@ final class MessageAllowlist {
         return method;
     }
 
-    /** The member state in an object, if it is one. */
+    /** The member state in a membership record; empty for any other object. */
     static Optional<Sighting> sighting(Object value) {
         if (value.getClass() != RECORD) {
             return Optional.empty();
@@ -123,12 +123,12 @@ final class MessageAllowlist {
                         INCARNATION.invoke(value))));
     }
 
-    /** The number of the object's class; empty if it does not write itself. */
+    /** The number of the object's class; empty if the class is not on the allowlist. */
     static Optional<Integer> number(Object value) {
         return Optional.ofNullable(NUMBERS.get(value.getClass()));
     }
 
-    /** Creates an empty object of a class, for reading. */
+    /** Creates an empty instance of a class, to be filled by deserialization. */
     static Externalizable create(int number) {
         if (number < 0 || number >= CONSTRUCTORS.size()) {
             throw new IllegalArgumentException("no class has the number " + number);
@@ -152,25 +152,25 @@ final class MessageAllowlist {
         return constants[ordinal];
     }
 
-    /** Whether the nth object within an object of this type may be null. */
-    static boolean mayLack(Class<?> type, int nth) {
+    /** Whether the nth object field of this type may be null. */
+    static boolean mayBeNull(Class<?> type, int nth) {
         return type == Message.class || type == PING_DATA && nth >= 2;
     }
 
-    /** Whether each number in this type is a count of elements. */
-    static boolean countsWith(Class<?> type) {
+    /** Whether every int in this type is an element count. */
+    static boolean intsAreCounts(Class<?> type) {
         return type != RECORD;
     }
 
     /**
-     * Checks that a message has the content and the place that its qualifier requires. scalecube's thread would end on
-     * any other.
+     * Checks that a message's content and enclosing object match its qualifier. A mismatch would crash scalecube's
+     * thread.
      */
-    static void requireWhole(Message message, Class<?> around) {
+    static void requireValid(Message message, Class<?> enclosing) {
         String name = String.valueOf(message.qualifier());
         Class<?> content = CONTENT.get(name);
         Object data = message.data();
-        boolean isGossiped = around == GOSSIPED;
+        boolean isGossiped = enclosing == GOSSIPED;
         if (content == null || data == null || data.getClass() != content || isGossiped != IN_GOSSIP.contains(name)) {
             throw new IllegalArgumentException(
                     "a message " + name + " that carries something else, or stands elsewhere");

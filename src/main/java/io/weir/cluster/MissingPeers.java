@@ -11,11 +11,12 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Addresses where a peer is expected: the seeds, and all addresses of earlier peers. They are tried in turn, for ever.
+ * The addresses where peers are expected: the seeds and the addresses of former peers. They are retried in round robin,
+ * indefinitely.
  */
 final class MissingPeers {
 
-    /** Addresses tried at a time: a cluster with a hundred dead peers must not flood its network. */
+    /** Addresses tried at once. A cluster with a hundred dead peers must not flood its network. */
     private static final int AT_ONCE = 2;
 
     private static final int REMEMBERED = 256;
@@ -24,7 +25,7 @@ final class MissingPeers {
     private final SequencedSet<PeerAddress> met = new LinkedHashSet<>();
     private final Set<PeerAddress> forgottenSeeds = new HashSet<>();
     private final PeerAddress self;
-    private int turn;
+    private int cursor;
 
     MissingPeers(Collection<PeerAddress> seeds, PeerAddress self) {
         this.seeds = new LinkedHashSet<>(seeds);
@@ -37,7 +38,7 @@ final class MissingPeers {
         forgottenSeeds.retainAll(seeds);
     }
 
-    /** The seeds that should answer: all but this node and forgotten ones. */
+    /** The seeds that should answer, which excludes this node and forgotten seeds. */
     synchronized List<PeerAddress> seeds() {
         return seeds.stream()
                 .filter(address -> !address.equals(self) && !forgottenSeeds.contains(address))
@@ -72,7 +73,7 @@ final class MissingPeers {
         missing.removeIf(address -> address.equals(self) || isPresent.test(address));
         List<PeerAddress> next = new ArrayList<>();
         for (int i = 0; i < Math.min(AT_ONCE, missing.size()); i++) {
-            next.add(missing.get(Math.floorMod(turn++, missing.size())));
+            next.add(missing.get(Math.floorMod(cursor++, missing.size())));
         }
         return next;
     }

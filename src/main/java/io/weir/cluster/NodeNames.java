@@ -11,14 +11,14 @@ import java.util.Optional;
 import java.util.SequencedMap;
 
 /**
- * What people call the nodes. A node with a generated id goes by the name of its host, which it tells in each handshake. All others
- * go by their id: an operator has chosen it, or their version tells no name.
+ * The display names of nodes. A node with a generated id is shown by its host name, which it sends in each handshake.
+ * Other nodes are shown by their id: either an operator chose it, or their version sends no host name.
  */
 public final class NodeNames {
 
     private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname");
 
-    /** Far more than the members and the former ones that are listed. */
+    /** Far more than the number of current and former members that are listed. */
     private static final int REMEMBERED = 1024;
 
     private final SequencedMap<NodeId, String> hosts = new LinkedHashMap<>();
@@ -40,7 +40,7 @@ public final class NodeNames {
         }
     }
 
-    /** The name, with the id beside it if another of the listed nodes has the same. */
+    /** A node's display name, followed by its id if another listed node has the same name. */
     synchronized String of(NodeId node, Collection<NodeId> listed) {
         String name = hosts.get(node);
         if (name == null) {

@@ -45,35 +45,35 @@ import java.util.concurrent.TimeUnit;
  */
 final class Roster {
 
-    /** Dead and departed nodes that are still listed for operators: the last ones. */
+    /** The number of dead and departed nodes that are still listed for operators. */
     static final int GONE = 64;
 
-    static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
+    static final long REJOIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final NodeId self;
-    private final Map<NodeId, Start> holders = new TreeMap<>();
-    private final Map<UUID, Start> waiting = new LinkedHashMap<>();
+    private final Map<NodeId, Instance> holders = new TreeMap<>();
+    private final Map<UUID, Instance> waiting = new LinkedHashMap<>();
 
     /** One process of a node. */
-    private static final class Start {
+    private static final class Instance {
         private final NodeId node;
         private final UUID boot;
         private final PeerAddress address;
         private State state = State.ALIVE;
         private int incarnation;
         private long since;
-        private boolean followed;
+        private boolean hasSuccessor;
         private Optional<Long> removed = Optional.empty();
 
-        Start(NodeId node, UUID boot, PeerAddress address, long now) {
+        Instance(NodeId node, UUID boot, PeerAddress address, long now) {
             this.node = node;
             this.boot = boot;
             this.address = address;
             this.since = now;
         }
 
-        void become(State young, long now) {
-            state = young;
+        void become(State next, long now) {
+            state = next;
             since = now;
         }
     }
@@ -86,20 +86,20 @@ final class Roster {
         if (node.equals(self)) {
             return List.of(); // the name clash is noticed when one connects to the other
         }
-        Start young = new Start(node, boot, address, now);
-        Start holder = holders.get(node);
+        Instance next = new Instance(node, boot, address, now);
+        Instance holder = holders.get(node);
         if (holder == null || !holder.state.isPresent()) {
-            holders.put(node, young);
+            holders.put(node, next);
             return List.of(new Joined(node, boot, address));
         }
         if (holder.boot.equals(boot)) {
             return List.of();
         }
         if (holder.address.equals(address)) {
-            holders.put(node, young);
+            holders.put(node, next);
             return List.of(new Restarted(node, boot, address));
         }
-        waiting.put(boot, young);
+        waiting.put(boot, next);
         return List.of(new NameTaken(node, address));
     }
 
@@ -110,24 +110,26 @@ final class Roster {
 
     List<MembershipEvent> removed(UUID boot, long now) {
         waiting.remove(boot);
-        Optional<Start> followed = holder(boot).filter(start -> start.state.isPresent() && start.followed);
-        followed.ifPresent(start -> start.removed = Optional.of(now));
-        return followed.isPresent() ? List.of() : ends(boot, State.DEAD, now);
+        Optional<Instance> hasSuccessor = holder(boot).filter(start -> start.state.isPresent() && start.hasSuccessor);
+        hasSuccessor.ifPresent(start -> start.removed = Optional.of(now));
+        return hasSuccessor.isPresent() ? List.of() : ends(boot, State.DEAD, now);
     }
 
-    /** A node has completed a handshake, on an incoming or outgoing connection. */
+    /** Records a completed handshake, on an incoming or outgoing connection. */
     synchronized void met(NodeId node, UUID boot, PeerAddress address) {
         Optional.ofNullable(holders.get(node))
                 .filter(start -> start.address.equals(address))
-                .ifPresent(start -> start.followed = !start.boot.equals(boot));
+                .ifPresent(start -> start.hasSuccessor = !start.boot.equals(boot));
     }
 
     /** Declares nodes dead whose restarted process has not joined in time. Called regularly. */
     List<MembershipEvent> expire(long now) {
         List<MembershipEvent> events = new ArrayList<>();
-        for (Start start : List.copyOf(holders.values())) {
+        for (Instance start : List.copyOf(holders.values())) {
             if (start.state.isPresent()
-                    && start.removed.filter(at -> now - at > PATIENCE_NANOS).isPresent()) {
+                    && start.removed
+                            .filter(at -> now - at > REJOIN_TIMEOUT_NANOS)
+                            .isPresent()) {
                 events.addAll(ends(start.boot, State.DEAD, now));
             }
         }
@@ -139,18 +141,18 @@ final class Roster {
         holder(boot).filter(start -> start.state.isPresent()).ifPresent(start -> {
             start.become(end, now);
             events.add(end == State.LEFT ? new Left(start.node) : new Died(start.node, start.boot, start.address));
-            next(start.node).ifPresent(young -> {
-                waiting.remove(young.boot);
-                holders.put(young.node, young);
-                young.since = now;
-                events.add(new Joined(young.node, young.boot, young.address));
+            firstWaiting(start.node).ifPresent(next -> {
+                waiting.remove(next.boot);
+                holders.put(next.node, next);
+                next.since = now;
+                events.add(new Joined(next.node, next.boot, next.address));
             });
         });
         forgetOldest();
         return events;
     }
 
-    private Optional<Start> next(NodeId node) {
+    private Optional<Instance> firstWaiting(NodeId node) {
         return waiting.values().stream()
                 .filter(start -> start.node.equals(node))
                 .findFirst();
@@ -158,13 +160,13 @@ final class Roster {
 
     /** Removes a node that is dead or has left, and returns its address. Empty for a member or an unknown node. */
     synchronized Optional<PeerAddress> forget(NodeId node) {
-        Optional<Start> gone = Optional.ofNullable(holders.get(node)).filter(start -> !start.state.isPresent());
+        Optional<Instance> gone = Optional.ofNullable(holders.get(node)).filter(start -> !start.state.isPresent());
         gone.ifPresent(_ -> holders.remove(node));
         return gone.map(start -> start.address);
     }
 
     private void forgetOldest() {
-        List<Start> gone = holders.values().stream()
+        List<Instance> gone = holders.values().stream()
                 .filter(start -> !start.state.isPresent())
                 .sorted(Comparator.comparingLong(start -> start.since))
                 .toList();
@@ -186,7 +188,7 @@ final class Roster {
         };
     }
 
-    /** @param incarnation the member's own counter, raised each time it refutes a suspicion */
+    /** @param incarnation the member's own counter, which it increments to refute a suspicion */
     List<MembershipEvent> suspect(UUID boot, int incarnation, long now) {
         return holder(boot)
                 .filter(start -> start.state == State.ALIVE && incarnation >= start.incarnation)
@@ -199,7 +201,7 @@ final class Roster {
     }
 
     List<MembershipEvent> alive(UUID boot, int incarnation, long now) {
-        Optional<Start> later =
+        Optional<Instance> later =
                 holder(boot).filter(start -> start.state.isPresent() && incarnation > start.incarnation);
         return later.<List<MembershipEvent>>map(start -> {
                     start.incarnation = incarnation;
@@ -212,7 +214,7 @@ final class Roster {
                 .orElse(List.of());
     }
 
-    private Optional<Start> holder(UUID boot) {
+    private Optional<Instance> holder(UUID boot) {
         return holders.values().stream()
                 .filter(start -> start.boot.equals(boot))
                 .findFirst();
@@ -225,7 +227,7 @@ final class Roster {
                 .map(start -> start.address);
     }
 
-    /** Whether another living node holds the name. A restarted process at the same address may use it at once. */
+    /** Whether another live node holds the name. A restarted process at the same address may reuse it at once. */
     synchronized boolean isTaken(NodeId node, UUID boot, PeerAddress address) {
         return Optional.ofNullable(holders.get(node))
                 .filter(start -> start.state.isPresent() && !start.boot.equals(boot) && !start.address.equals(address))
@@ -233,10 +235,10 @@ final class Roster {
     }
 
     /**
-     * Judges a node that answers at an address. At a member's address that is the member, or a node that says that the
-     * address is its own now. At others, such as a seed's name or a VIP, any node may answer.
+     * Decides whether the right node answered at a dialed address. At a member's address, that must be the member or a
+     * node that now advertises the address. At any other address, such as a seed's name or a VIP, any node may answer.
      *
-     * @param own address that the answering node says it has
+     * @param own the address that the answering node advertises
      */
     synchronized Answer judge(PeerAddress called, NodeId node, PeerAddress own) {
         Optional<PeerAddress> known = address(node);

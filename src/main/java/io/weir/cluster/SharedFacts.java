@@ -37,8 +37,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects the {@link FactExchange} to the engine and the cluster's membership: gives it clocks, a thread and a lock.
- * It is created before the engine, which sends its decisions here, and works from {@link #start} on.
+ * Connects the {@link FactExchange} to the engine and the membership, and gives it clocks, a thread and a lock. It is
+ * created before the engine, which sends its decisions here, and is inactive until {@link #start}.
  */
 public final class SharedFacts implements Outbox, AutoCloseable {
 
@@ -92,7 +92,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         return locked(exchange::lasting);
     }
 
-    /** The targets whose checks have other results on peers than here. */
+    /** The targets whose health checks have different results here and on a peer. */
     public List<Outage> disagreements() {
         return locked(exchange::disagreements).stream()
                 .map(found -> new Outage(
@@ -102,13 +102,12 @@ public final class SharedFacts implements Outbox, AutoCloseable {
                 .toList();
     }
 
-    /** Reads the clocks of this host. */
     private static ClockReading readClock() {
         return new ClockReading(System.nanoTime() / 1_000_000, System.currentTimeMillis());
     }
 
     /**
-     * Starts to exchange facts with the members and passes them to the engine.
+     * Starts exchanging facts with the members, and passes them to the engine.
      *
      * @param own this node's health checks
      */
@@ -158,12 +157,12 @@ public final class SharedFacts implements Outbox, AutoCloseable {
             case MembershipEvent.Left left -> runLocked(() -> exchange.left(left.node(), readClock()));
             case MembershipEvent.Died died -> runLocked(() -> exchange.died(died.node(), readClock()));
             case MembershipEvent.Suspected _, MembershipEvent.Recovered _, MembershipEvent.NameTaken _ -> {
-                // The node may be alive, so its facts hold.
+                // The node may be alive, so its facts stay valid.
             }
         }
     }
 
-    /** Membership events were lost, so the current members are compared with the known ones. */
+    /** Compares the current members with the known ones, after membership events were lost. */
     private void reconcile(Membership peers) {
         Set<NodeId> present = new HashSet<>(peers.present());
         present.remove(peers.self());
@@ -188,7 +187,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         runLocked(() -> exchange.configured(targets, readClock()));
     }
 
-    /** An exception must not end the loop. */
+    /** Logs exceptions, so that they do not end the caller's loop. */
     private void runLocked(Runnable step) {
         try {
             locked(() -> {
@@ -222,44 +221,40 @@ public final class SharedFacts implements Outbox, AutoCloseable {
     }
 
     /**
-     * Shares an operator's decision, which overrides all facts, on this node too.
+     * Shares an operator's decision, which overrides all facts, including this node's.
      *
-     * @return false if this kind is not shared, or if there is no room for facts about targets that are not configured
-     *     here
+     * @return false if this kind is not shared, or if the target is not configured here and the store is full
      */
     public boolean broadcast(Decision decision) {
         return locked(() -> exchange.broadcast(decision, readClock()));
     }
 
-    /** @param held whether this node holds flows of a peer that no node is known to have claimed */
+    /** @param held tests whether this node has shadows of a peer that no node has claimed yet */
     public void unclaimedFlows(Predicate<NodeId> held) {
         runLocked(() -> exchange.drains().unclaimedFlows(held));
     }
 
-    /** Sets the checks of all configured targets; peers may make some of them. */
+    /** Sets the health checks of all configured targets. Peers may run some of them. */
     public void checks(Map<ProxyTarget, HealthCheck> all) {
         runLocked(() -> exchange.checks(all, readClock()));
     }
 
-    /** Changes what is shared, see {@link FactExchange#share}. */
+    /** Changes which kinds of facts are shared. See {@link FactExchange#share}. */
     public void share(Sync sync) {
         runLocked(() -> exchange.share(sync, conditions, readClock()));
     }
 
-    /**
-     * Compares digests with all peers now instead of with one at the next interval. Done when {@link #undrawn} is
-     * empty.
-     */
+    /** Compares digests with all peers now. The comparison is complete when {@link #undrawn} is empty. */
     public void exchangeWithAll() {
         runLocked(() -> exchange.exchangeWithAll(readClock()));
     }
 
-    /** Whether the facts of all peers were fetched once since the start, or there are no peers. */
+    /** See {@link FactExchange#isReady}. */
     public boolean isReady() {
         return locked(exchange::isReady);
     }
 
-    /** Peers whose facts were not fetched yet since they came up or since {@link #exchangeWithAll}. */
+    /** The peers whose facts have not been fetched since they came up, or since {@link #exchangeWithAll}. */
     public Set<NodeId> undrawn() {
         return locked(exchange::undrawn);
     }

@@ -33,8 +33,8 @@ import org.slf4j.LoggerFactory;
  * :gossip-fanout       number of nodes that get each gossip in a round
  * </pre>
  *
- * <p>The member table is sent to one node a second, whatever {@code :push-pull-interval-ms} says: that setting is for
- * facts. The table is small, and joining and returning nodes are found by it.
+ * <p>The member table is sent to one node a second, regardless of {@code :push-pull-interval-ms}: that setting is for
+ * facts. The table is small, and it is how joining and returning nodes are found.
  */
 final class Swim implements AutoCloseable {
 
@@ -42,13 +42,13 @@ final class Swim implements AutoCloseable {
 
     static final int SYNC_MILLIS = 1000;
 
-    /** Must cover a round trip, a handshake and a busy scheduler, so that a slow answer does not exclude a node. */
+    /** Must cover a round trip, a handshake and scheduling delays, so that a slow answer does not exclude a node. */
     private static final int METADATA_MILLIS = 3000;
 
-    private static final int GOODBYE_ROUNDS = 5;
+    private static final int LEAVE_ROUNDS = 5;
 
     private final ClusterImpl cluster;
-    private final Duration goodbye;
+    private final Duration leaveTimeout;
     private volatile boolean ready;
 
     /** Receives scalecube's events. Called by the thread that also answers pings, so it must not block. */
@@ -71,7 +71,7 @@ final class Swim implements AutoCloseable {
             LinkTransport transport,
             AllowlistCodec codec,
             Listener listener) {
-        this.goodbye = gossip.interval().multipliedBy(GOODBYE_ROUNDS);
+        this.leaveTimeout = gossip.interval().multipliedBy(LEAVE_ROUNDS);
         this.cluster = new ClusterImpl(config(node, boot, seeds, gossip, detection, transport, codec)).handler(_ -> {
             ready = true;
             return new Handler(listener);
@@ -121,12 +121,12 @@ final class Swim implements AutoCloseable {
         }
     }
 
-    /** The host's name for the error message; Java's own message mixes it with other text. */
+    /** The host's name for the error message. It cannot be taken from Java's exception. */
     private static String ownName() {
         return NodeNames.ofThisHost().map(name -> ", " + name + ",").orElse("");
     }
 
-    /** Contacts the seeds. Returns when they have answered, or after a second. */
+    /** Contacts the seeds, and waits up to a second for their answers. */
     void start() {
         cluster.startAwait();
     }
@@ -141,15 +141,15 @@ final class Swim implements AutoCloseable {
                 .subscribe(_ -> {}, failed -> LOG.debug("cluster: a gossip is not told", failed));
     }
 
-    /** Announces that this node leaves, and stops. */
+    /** Announces that this node is leaving, and stops. */
     @Override
     public void close() {
         ready = false;
         cluster.shutdown();
         try {
-            cluster.onShutdown().block(goodbye);
+            cluster.onShutdown().block(leaveTimeout);
         } catch (IllegalStateException notInTime) {
-            LOG.debug("cluster: goodbye was said to some", notInTime);
+            LOG.debug("cluster: leaveTimeout was said to some", notInTime);
         }
     }
 

@@ -9,16 +9,16 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What is known of targets beyond the configuration. A target that is in none of the maps has its configured weight. Times are
- * milliseconds of the engine's clock.
+ * The runtime state of targets. A target that is in none of the maps has its configured weight. Times are milliseconds
+ * of the engine's clock.
  *
- * @param health results of health checks
- * @param forced the operator's override of the checks: true healthy, false administratively down
- * @param circuits circuit breakers; absent: closed, without errors
- * @param drains drains, also finished ones until the target is drained again or removed
- * @param backSince when the recovery of a target began; absent once it has all of its weight
- * @param balances always empty: the data path compares the connections itself
- * @param tallies the last counters of each endpoint
+ * @param health the results of health checks
+ * @param forced the operator's health overrides: true is healthy, false is administratively down
+ * @param circuits the circuit breakers. An absent circuit is closed and has no errors
+ * @param drains the drains. A finished drain stays until the target is drained again or removed
+ * @param backSince when each recovering target began to recover; absent once it has its full weight
+ * @param balances always empty, because the data path compares connection counts itself
+ * @param tallies the latest counters of each endpoint
  */
 public record Conditions(
         Map<ProxyTarget, HealthStatus> health,
@@ -54,7 +54,7 @@ public record Conditions(
         return CircuitStatus.of(circuits.get(target));
     }
 
-    /** The target's drain, also a finished one. Empty if there was none. */
+    /** The target's latest drain, even if it has finished. Empty if there was none. */
     public Optional<DrainStatus> drain(ProxyTarget target) {
         return Optional.ofNullable(drains.get(target)).map(drain -> DrainStatus.of(target, drain));
     }

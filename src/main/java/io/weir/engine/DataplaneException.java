@@ -1,6 +1,6 @@
 package io.weir.engine;
 
-/** The kernel refused a read or a write: what, where, and what to do, in one line. */
+/** The kernel refused a read or a write. The message is one line, with advice for the operator. */
 public class DataplaneException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

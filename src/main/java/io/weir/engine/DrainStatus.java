@@ -8,14 +8,14 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * The state of a target's drain.
+ * The state of a target's drain. Times are milliseconds of the engine's clock.
  *
- * @param since milliseconds of the engine's clock
- * @param endedAt the same; empty while the drain goes on
- * @param timeout after which the drain ends even if connections are left
- * @param current connections when last counted
- * @param initial connections at the start
- * @param uncounted peers that have not reported their connections yet
+ * @param since when the drain began
+ * @param endedAt when the drain ended; empty while it is running
+ * @param timeout the time after which the drain ends even if connections are left
+ * @param current the number of connections at the last count
+ * @param initial the number of connections at the start
+ * @param uncounted the peers that have not reported their connections yet
  */
 public record DrainStatus(
         ProxyTarget target,
@@ -38,7 +38,7 @@ public record DrainStatus(
         CANCELLED
     }
 
-    /** This drain as cancelled, after the engine has forgotten it. */
+    /** A cancelled copy of this status, for a drain that the engine no longer has. */
     public DrainStatus cancelled(long now) {
         return new DrainStatus(
                 target, State.CANCELLED, since, OptionalLong.of(now), timeout, current, initial, uncounted);

@@ -5,10 +5,10 @@ import io.weir.model.SourceRoute;
 import java.util.Optional;
 
 /**
- * A group by its place in the configuration.
+ * Identifies a group of targets in the configuration. For the default group, both optional parts are empty.
  *
- * @param route the source of a source route's group
- * @param serverName of an SNI route's group; both are empty for the default group
+ * @param route the source, if the group belongs to a source route
+ * @param serverName the server name, if the group belongs to an SNI route
  */
 public record GroupName(String proxy, Optional<SourceRoute.Source> route, Optional<String> serverName) {
 

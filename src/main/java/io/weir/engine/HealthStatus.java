@@ -8,9 +8,9 @@ import java.util.function.Function;
 /**
  * The result of a target's health checks.
  *
- * @param error of the last failed check; empty if there is none or the target is healthy again
- * @param since milliseconds of the engine's clock, when the engine heard of it
- * @param seenBy the peer that made the checks; empty: this node
+ * @param error the error of the last failed check; empty if the target is healthy
+ * @param since when the engine received the result, in milliseconds of its clock
+ * @param seenBy the peer that ran the checks; empty for this node
  */
 public record HealthStatus(HealthTrack.Status status, String error, long since, Optional<NodeId> seenBy) {
 
@@ -24,7 +24,7 @@ public record HealthStatus(HealthTrack.Status status, String error, long since, 
         return text(NodeId::name);
     }
 
-    /** @param names what people call each node */
+    /** @param names gives each node's display name */
     public String text(Function<NodeId, String> names) {
         return seenBy.filter(_ -> status == HealthTrack.Status.UNHEALTHY)
                 .map(node -> (error.isEmpty() ? "" : error + " ") + "(seen by " + names.apply(node) + ")")

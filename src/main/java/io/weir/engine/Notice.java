@@ -16,17 +16,17 @@ import java.util.function.BiConsumer;
 /** A change of a target, a VIP or a node, for subscribers. */
 public sealed interface Notice {
 
-    /** @param error of the check that failed last; may be empty */
+    /** @param error the error of the last failed check; may be empty */
     record HealthNotice(ProxyTarget target, HealthTrack.Status status, String error) implements Notice {}
 
-    /** @param healthy the operator's override; empty: the checks count again */
+    /** @param healthy the operator's override; empty if the health checks apply again */
     record ForcedNotice(ProxyTarget target, Optional<Boolean> healthy) implements Notice {}
 
     record CircuitNotice(ProxyTarget target, CircuitStatus from, CircuitStatus to) implements Notice {}
 
     record DrainNotice(ProxyTarget target, DrainStatus status) implements Notice {}
 
-    /** The effective weights of a proxy's targets have changed, and the data path has them. */
+    /** The effective weights of a proxy's targets have changed and are installed in the data path. */
     record WeightsNotice(String proxy) implements Notice {}
 
     /**
@@ -37,14 +37,13 @@ public sealed interface Notice {
     record VipNotice(String instance, VipRole role, String why) implements Notice {}
 
     /**
-     * A change of another node of the cluster.
+     * A membership change of another node.
      *
-     * @param detail for people; may be empty
+     * @param detail a human-readable explanation; may be empty
      */
     record MemberNotice(NodeId node, MemberChange change, String detail) implements Notice {}
 
     enum MemberChange {
-        /** The node joined. */
         JOIN,
         /** The node restarted before it was suspected. */
         RESTART,
@@ -52,14 +51,14 @@ public sealed interface Notice {
         SUSPECT,
         /** The node answers again. */
         RECOVER,
-        /** The node was stopped and has left. */
+        /** The node shut down cleanly. */
         LEAVE,
         DEAD,
         /** Another node has the same name and is kept out. */
         NAME_TAKEN
     }
 
-    /** The changes of single targets between two snapshots. */
+    /** The notices for all targets whose conditions differ between two snapshots. */
     static List<Notice> between(Conditions before, Conditions after) {
         if (before == after) {
             return List.of();
@@ -92,7 +91,7 @@ public sealed interface Notice {
     }
 
     private static <V> void differences(
-            Map<ProxyTarget, V> before, Map<ProxyTarget, V> after, BiConsumer<ProxyTarget, Optional<V>> told) {
+            Map<ProxyTarget, V> before, Map<ProxyTarget, V> after, BiConsumer<ProxyTarget, Optional<V>> consumer) {
         if (before == after) {
             return;
         }
@@ -101,6 +100,6 @@ public sealed interface Notice {
         targets.stream()
                 .sorted()
                 .filter(target -> !Objects.equals(before.get(target), after.get(target)))
-                .forEach(target -> told.accept(target, Optional.ofNullable(after.get(target))));
+                .forEach(target -> consumer.accept(target, Optional.ofNullable(after.get(target))));
     }
 }

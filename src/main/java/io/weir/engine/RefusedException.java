@@ -19,23 +19,23 @@ public final class RefusedException extends RuntimeException {
         UNKNOWN_ROUTE,
         UNKNOWN_INTERFACE,
         UNKNOWN_TARGET,
-        /** Not possible in the present state, or already done. */
+        /** The command is not possible in the current state, or was already carried out. */
         NOT_NOW,
         DUPLICATE_NAME,
         DUPLICATE_ROUTE,
-        /** Two proxies would take the same packets. */
+        /** Two proxies would match the same packets. */
         LISTENER_CONFLICT,
-        /** Weights or targets that a configuration file may not have either. */
+        /** A group has weights or targets that would be invalid in a configuration file too. */
         INVALID_GROUP,
         /** A route that no client can match. */
         INVALID_ROUTE,
-        /** An operation that this implementation does not have. */
+        /** The operation is not supported. */
         UNSUPPORTED,
-        /** No address is known for a host name. */
+        /** A host name could not be resolved. */
         UNRESOLVED_NAME,
         /** A table of the data path is full. */
         NO_ROOM,
-        /** Too many commands wait; try again later. */
+        /** Too many commands are queued; try again later. */
         BUSY,
         /** The engine has been closed. */
         CLOSED
@@ -89,7 +89,7 @@ public final class RefusedException extends RuntimeException {
         return target;
     }
 
-    /** @param hosts host names without an address, each with a message for the operator; at least one */
+    /** @param hosts at least one unresolved host name, each with a message for the operator */
     public static RefusedException unresolved(Map<String, String> hosts) {
         return new RefusedException(
                 Reason.UNRESOLVED_NAME,
@@ -99,7 +99,7 @@ public final class RefusedException extends RuntimeException {
                 Optional.empty());
     }
 
-    /** The host names that have no address, if that is the reason, each with a message for the operator. */
+    /** The unresolved host names that caused the refusal, each with a message for the operator. */
     public Map<String, String> hosts() {
         return hosts;
     }

@@ -3,11 +3,11 @@ package io.weir.engine;
 import io.weir.model.Group;
 
 /**
- * A route was added, replaced or removed, alone or with its proxy. It is no {@link Notice}, because programs switch over all
- * kinds of those.
+ * A route was added, replaced or removed, alone or with its proxy. This is not a {@link Notice}, because a new kind of
+ * notice would break exhaustive switches in existing programs.
  *
  * @param route the server name of an SNI route, or the source of a source route
- * @param group its targets; of a removed route, the last ones
+ * @param group the route's targets; for a removed route, its last targets
  */
 public record RouteChange(
         String proxy, Kind kind, String route, Action action, Group group, boolean sessionPersistence) {
@@ -19,7 +19,7 @@ public record RouteChange(
 
     public enum Action {
         ADDED,
-        /** It has other targets, configured weights, checks or session persistence. */
+        /** The route's targets, configured weights, checks or session persistence have changed. */
         REPLACED,
         REMOVED
     }

@@ -22,17 +22,17 @@ import java.util.stream.Stream;
 /**
  * The state of the node at one moment. Immutable.
  *
- * @param generation raised with each snapshot
- * @param synchronised whether the data path holds the whole configuration
- * @param settings empty before the first configuration
- * @param proxies in the order of the configuration
- * @param hooks by interface name
- * @param targets endpoints by the data path's index, also of removed targets that still have connections
- * @param proxyNames by the data path's number
- * @param conditions what is known of single targets beyond the configuration
- * @param lastError the last error that still holds
- * @param errors number of errors since the start
- * @param refusals number of refused commands since the start
+ * @param generation a number that increases with each snapshot
+ * @param synchronised whether the whole configuration is installed in the data path
+ * @param settings the global settings; empty before the first configuration
+ * @param proxies the proxies in configuration order
+ * @param hooks the interfaces, sorted by name
+ * @param targets the endpoints by their index in the data path, including removed targets that still have connections
+ * @param proxyNames the proxies' names by their number in the data path
+ * @param conditions the runtime state of the targets
+ * @param lastError the latest unresolved error
+ * @param errors the number of errors since the start
+ * @param refusals the number of refused commands since the start
  */
 public record Snapshot(
         long generation,
@@ -70,8 +70,8 @@ public record Snapshot(
     }
 
     /**
-     * @param number the data path's
-     * @param targets of the default group
+     * @param number the proxy's number in the data path
+     * @param targets the targets of the default group
      */
     public record ProxyStatus(
             Proxy proxy,
@@ -80,7 +80,7 @@ public record Snapshot(
             List<RouteStatus> routes,
             List<SniRouteStatus> sniRoutes) {
 
-        /** Of a proxy without SNI routes. */
+        /** The status of a proxy without SNI routes. */
         public ProxyStatus(Proxy proxy, int number, List<TargetStatus> targets, List<RouteStatus> routes) {
             this(proxy, number, targets, routes, List.of());
         }
@@ -108,46 +108,48 @@ public record Snapshot(
                             sniRoutes.stream().map(SniRouteStatus::targets)));
         }
 
-        /** The endpoints of all targets, each once. */
+        /** The distinct endpoints of all targets. */
         public Stream<Endpoint> endpoints() {
             return allTargets().flatMap(target -> target.endpoint().stream()).distinct();
         }
     }
 
-    /** @param prefixes several when the route names a host with several addresses */
+    /** @param prefixes the route's prefixes; several if its source is a host name with several addresses */
     public record RouteStatus(SourceRoute route, List<Cidr> prefixes, List<TargetStatus> targets) {}
 
-    /** An SNI route with the present weights of its targets. */
+    /** An SNI route with the current weights of its targets. */
     public record SniRouteStatus(SniRoute route, List<TargetStatus> targets) {}
 
     /**
-     * @param endpoint empty while its name has no address
-     * @param index the data path's, 0 while it has none
-     * @param weight the effective one
+     * @param endpoint the target's address and port; empty while its host name is unresolved
+     * @param index the target's index in the data path, or 0 if it has none yet
+     * @param weight the effective weight
      */
     public record TargetStatus(
             Target target, Optional<Endpoint> endpoint, int index, int weight, Weights.Reason reason) {}
 
     /**
      * @param purposes why the data path should be attached
-     * @param index the interface's, 0 while it does not exist
-     * @param attached the mode of the data path; empty: not attached
-     * @param why one sentence: the reason for this mode, or for not being attached
+     * @param index the interface index, or 0 while the interface does not exist
+     * @param attached the attach mode; empty if the data path is not attached
+     * @param why one sentence that explains the mode, or why the data path is not attached
      */
     public record HookStatus(
             String interfaceName, Set<Purpose> purposes, int index, Optional<Settings.XdpMode> attached, String why) {}
 
     /** Why the data path should be attached to an interface. */
     public enum Purpose {
-        /** A listener names it. */
+        /** A listener uses the interface. */
         LISTEN,
-        /** Replies of targets arrive there. */
+        /** Replies of targets arrive on the interface. */
         REPLY,
-        /** The operator attached it. */
+        /** The operator attached the interface. */
         OPERATOR
     }
 
-    /** Whether the proxies are the same objects. Most snapshots differ in counts only and share their proxies. */
+    /**
+     * Whether the proxies are the same objects as these. Most snapshots differ only in counts, and share their proxies.
+     */
     public boolean hasProxiesOf(List<ProxyStatus> others) {
         if (proxies.size() != others.size()) {
             return false;
@@ -167,9 +169,9 @@ public record Snapshot(
     }
 
     /**
-     * The targets that an operator means by an address without a port, by a host name, or by a target's own name.
+     * Finds targets by an address without a port, a host name, or a configured target name.
      *
-     * @param proxy empty: of all proxies
+     * @param proxy the proxy to search; empty for all
      */
     public List<Endpoint> targetsCalled(String name, Optional<String> proxy) {
         Set<Endpoint> found = new TreeSet<>();

@@ -1,14 +1,14 @@
 package io.weir.engine;
 
 /**
- * Counters of a target since it got its index.
+ * The counters of a target since it got its index in the data path.
  *
  * @param active open connections
- * @param syns TCP connections sent there
- * @param handshakes completed
- * @param handshakeResets answered by RST
- * @param handshakeTimeouts not completed in time
- * @param earlyResets reset by the target within a second of the handshake
+ * @param syns TCP connections sent to the target
+ * @param handshakes completed handshakes
+ * @param handshakeResets handshakes answered with an RST
+ * @param handshakeTimeouts handshakes that timed out
+ * @param earlyResets connections that the target reset within a second of the handshake
  */
 public record Tally(
         long active, long syns, long handshakes, long handshakeResets, long handshakeTimeouts, long earlyResets) {}

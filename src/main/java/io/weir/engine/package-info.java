@@ -1,12 +1,11 @@
 /**
- * What the engine says to everyone: snapshots of the node, the conditions of its targets, notices of changes, and refusals.
- * Programs that use the Java API see these types. The engine itself is in the packages below, which no program sees:
- *
+ * The engine's public output: snapshots of the node, the conditions of its targets, change notices, and refusals. These
+ * types are part of the Java API. The engine itself is in the internal subpackages:
  * <ul>
- *   <li>{@code loop}: the one thread that owns the state, its mailbox, and the writes to the data path
- *   <li>{@code facts}: commands and observations, folded into the state
- *   <li>{@code plan}: from the state to numbers, tables and the image that the data path should hold
- *   <li>{@code image}: what the data path holds, as values, and the writes that lead from one image to the next
+ * <li>{@code loop}: the single thread that owns the state, its mailbox, and the writes to the data path
+ * <li>{@code facts}: commands and observations, and how they change the state
+ * <li>{@code plan}: computes from the state the numbers, tables and image that the data path should have
+ * <li>{@code image}: the contents of the data path as values, and the writes that turn one image into the next
  * </ul>
  */
 package io.weir.engine;

@@ -3,30 +3,31 @@ package io.weir.flow;
 import java.time.Duration;
 import java.util.BitSet;
 
-/** The buckets that a peer must send again, each with its reason and its retry interval. */
+/** The buckets that a peer must resend, grouped by reason. Each reason has its own retry rule. */
 final class BucketRequests {
 
-    /** The peer's flows and this node's copy differ, for whatever reason. */
+    /** Buckets in which this node's copy differs from the peer's flows. */
     private final BitSet wanted = new BitSet();
 
-    /** The flow's target was not configured here. */
+    /** Buckets with a flow whose target is not configured here. */
     private final BitSet unknown = new BitSet();
 
-    /** There was no room for another shadow. Retried later, because flows end and free their places. */
+    /**
+     * Buckets with a flow that did not fit into the shadow table. They are retried later, when other flows have ended.
+     */
     private final Backoff refused = new Backoff(Duration.ofSeconds(10));
 
     /**
-     * Both nodes carry the flow. The interval is a little longer than the two seconds of silence after which one of
-     * them gives it up.
+     * Buckets with a flow that both nodes carry. The interval is slightly longer than the two idle seconds after which
+     * one node gives the flow up.
      */
     private final Backoff contested = new Backoff(Duration.ofMillis(2_500));
 
-    /** The same flows, by their buckets among this node's own flows. */
+    /** The contested flows again, by their buckets in this node's own index. */
     private BitSet contestedHere = new BitSet();
 
     /**
-     * Requests that may fail again when they are repeated: the interval doubles for the same buckets and starts short
-     * for new ones.
+     * Retries of requests that may keep failing. The interval doubles for the same buckets, and is reset for new ones.
      */
     private static final class Backoff {
 
@@ -52,11 +53,11 @@ final class BucketRequests {
             }
         }
 
-        void granted(BitSet told) {
+        void granted(BitSet sent) {
             BitSet taken = (BitSet) buckets.clone();
-            taken.and(told);
+            taken.and(sent);
             if (!taken.isEmpty()) {
-                buckets.andNot(told);
+                buckets.andNot(sent);
                 BitSet fresh = (BitSet) taken.clone();
                 fresh.andNot(last);
                 pause = fresh.isEmpty() ? Math.min(pause * 2, LONGEST_NANOS) : shortest * 2;
@@ -85,13 +86,13 @@ final class BucketRequests {
         refused.add(fingerprint, now);
     }
 
-    /** @param ownBucket the flow's bucket among this node's own flows */
+    /** @param ownBucket the flow's bucket in this node's own index */
     void contested(long fingerprint, int ownBucket, long now) {
         contested.add(fingerprint, now);
         contestedHere.set(ownBucket);
     }
 
-    /** Whether flows are missing that had no room here or no target, or that are to be sent again. */
+    /** Whether any of the peer's flows is missing here or has an unknown target. */
     boolean lacksFlows() {
         return !wanted.isEmpty() || !unknown.isEmpty() || !refused.buckets.isEmpty();
     }
@@ -101,7 +102,7 @@ final class BucketRequests {
         unknown.clear();
     }
 
-    /** The peer is sending these buckets. What is still wrong with them afterwards is requested again. */
+    /** Clears the requests for buckets that the peer is now sending. Remaining problems are requested again later. */
     void granted(BitSet buckets) {
         wanted.andNot(buckets);
         unknown.andNot(buckets);
@@ -109,7 +110,7 @@ final class BucketRequests {
         contested.granted(buckets);
     }
 
-    /** @param room whether there is room for shadows again */
+    /** @param room whether the shadow table has free space again */
     BitSet due(long now, boolean room) {
         BitSet due = (BitSet) wanted.clone();
         if (room && refused.isDue(now)) {
@@ -121,7 +122,7 @@ final class BucketRequests {
         return due;
     }
 
-    /** This node's own buckets with flows that both nodes carry, once it is time to decide which node keeps them. */
+    /** Returns and clears this node's own buckets with contested flows, once their retry is due. */
     BitSet settle(long now) {
         BitSet buckets = new BitSet();
         if (contested.isDue(now)) {

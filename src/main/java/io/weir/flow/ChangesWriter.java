@@ -17,7 +17,7 @@ import java.util.function.Consumer;
  * <pre>
  * listeners (2), then each: bits (1; 1: UDP, 2: IPv6), address (4 or 16), port (2), length of the proxy's name (1), the name
  * targets (2), then each: bits (1; 2: IPv6), address (4 or 16), port (2), length of the zone's name (1), the name
- * flows (2), then each: bits (1; 1: carried no more, 2: spliced, 4: translated, 8: direct return, 16: through a tunnel,
+ * flows (2), then each: bits (1; 1: closed, 2: spliced, 4: translated, 8: direct return, 16: through a tunnel,
  *         32: with close flags),
  *         listener (2), target (2), client's address (4 or 16), port (2),
  *         age (4) and idle time (4) in milliseconds; if spliced, offset (4) and scales (1); if translated,
@@ -36,10 +36,10 @@ final class ChangesWriter {
     static final int TUNNEL = 16;
     static final int CLOSE_FLAGS = 32;
 
-    /** Bytes of a frame: the most that a link of any version takes. A peer applies it in about ten milliseconds. */
+    /** The maximum frame size that links of all versions accept. A peer applies such a frame in about 10 ms. */
     static final int LIMIT = PeerLink.MAX_FRAME;
 
-    private static final int MOST = 65_535;
+    private static final int MAX_FLOWS = 65_535;
 
     private final Map<Listener, Integer> listeners = new HashMap<>();
     private final Map<Endpoint, Integer> targets = new HashMap<>();
@@ -47,7 +47,7 @@ final class ChangesWriter {
     private final ByteBuffer targetBytes = ByteBuffer.allocate(LIMIT);
     private final ByteBuffer flowBytes = ByteBuffer.allocate(LIMIT);
 
-    // Made once, because making them for each flow would cost more than writing it.
+    // Created once, because allocating these for each flow would cost more than writing the flow.
     private final Consumer<Listener> writeListener = this::write;
     private final Consumer<Endpoint> writeTarget = this::write;
     private final Consumer<Flow.Splice> writeSplice = this::write;
@@ -58,7 +58,7 @@ final class ChangesWriter {
     /** The fields that all flows of a listener share. */
     record Listener(Protocol protocol, Flow.Peer vip, String proxy) {
 
-        // Written out, because a record's own are slow without the second compiler, and every flow needs them.
+        // Hand-written, because the generated record methods are slow without the C2 compiler, and run for every flow.
         @Override
         public boolean equals(Object other) {
             return other instanceof Listener that
@@ -81,14 +81,14 @@ final class ChangesWriter {
         return FlowFrameWriter.HEAD + 6 + listenerBytes.position() + targetBytes.position() + flowBytes.position();
     }
 
-    /** @return false if the frame is full: finish it and add this flow to the next one */
+    /** Adds a flow. Returns false if the frame is full; then finish the frame and add the flow to the next one. */
     boolean add(boolean open, FlowRecord flow) {
         // 512 bytes are more than any flow needs, including its listener and its target.
-        if (bytes() > LIMIT - 512 || flows == MOST) {
+        if (bytes() > LIMIT - 512 || flows == MAX_FLOWS) {
             return false;
         }
-        int listener = place(listeners, new Listener(flow.protocol(), flow.vip(), flow.proxy()), writeListener);
-        int target = place(targets, flow.target(), writeTarget);
+        int listener = indexOf(listeners, new Listener(flow.protocol(), flow.vip(), flow.proxy()), writeListener);
+        int target = indexOf(targets, flow.target(), writeTarget);
         flowBytes
                 .put((byte) ((open ? 0 : CLOSED)
                         | (flow.splice().isPresent() ? SPLICED : 0)
@@ -138,14 +138,14 @@ final class ChangesWriter {
         version = FlowFrameWriter.VERSION;
     }
 
-    private static <K> int place(Map<K, Integer> known, K thing, Consumer<K> write) {
-        Integer place = known.get(thing);
-        if (place == null) {
-            place = known.size();
-            known.put(thing, place);
-            write.accept(thing);
+    private static <K> int indexOf(Map<K, Integer> known, K key, Consumer<K> write) {
+        Integer index = known.get(key);
+        if (index == null) {
+            index = known.size();
+            known.put(key, index);
+            write.accept(key);
         }
-        return place;
+        return index;
     }
 
     private void write(Listener listener) {

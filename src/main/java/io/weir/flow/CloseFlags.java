@@ -2,9 +2,10 @@
 package io.weir.flow;
 
 /**
- * How far a TCP connection has closed.
+ * The FINs and RSTs seen on a TCP connection.
  *
- * @param bits the constants of this class, which have the same values in frames and in the data path's {@code enum flow_flag}
+ * @param bits the constants of this class. They have the same values in frames and in the data path's {@code enum
+ *     flow_flag}
  */
 public record CloseFlags(int bits) {
 
@@ -14,7 +15,7 @@ public record CloseFlags(int bits) {
     /** Either end has sent an RST. */
     public static final int RESET = 4;
 
-    /** An operator or {@code :on-unhealthy :reset} has ended the connection. Sent only with the end of its flow. */
+    /** An operator or {@code :on-unhealthy :reset} has ended the connection. Sent only with the flow's close event. */
     public static final int DELETED = 8;
 
     /** The target has sent an RST, or has acknowledged the client's FIN after its own. */
@@ -25,7 +26,7 @@ public record CloseFlags(int bits) {
     /** An open connection, or a UDP flow. */
     public static final CloseFlags NONE = new CloseFlags(0);
 
-    /** Picks the close flags from all flags of a flow's record. */
+    /** Extracts the close flags from the flags of a flow record. */
     public static CloseFlags among(int flags) {
         return (flags & ALL) == 0 ? NONE : new CloseFlags(flags & ALL);
     }
@@ -34,7 +35,7 @@ public record CloseFlags(int bits) {
         return bits == 0;
     }
 
-    /** Whether an end may still send data. */
+    /** Whether either side may still send data. */
     boolean isOpen() {
         return bits == 0 || bits == CLIENT_FIN || bits == TARGET_FIN;
     }

@@ -3,12 +3,12 @@ package io.weir.flow;
 /**
  * A digest of a set of flows. Equal sets have equal digests; different sets almost never do.
  *
- * @param flows number of flows
- * @param root hash over the sums of all buckets
+ * @param flows the number of flows
+ * @param root a hash over the sums of all buckets
  */
 record Digest(int flows, long root) {
 
-    /** Of the count and the sum of each bucket. */
+    /** Computes the digest from the count and the sum of each bucket. */
     static Digest of(int[] counts, long[] sums) {
         int flows = 0;
         long root = 0;

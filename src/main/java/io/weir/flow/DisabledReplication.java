@@ -7,9 +7,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Replication on a node that does not share flows. It sends SILENCE to each peer, which would otherwise keep the
- * shadows of an earlier process. It repeats this whenever the peer sends a frame, which it does every second, because
- * the peer may have missed the message or may have taken this node for dead.
+ * The replication of a node that does not share flows. It sends SILENCE to each peer, which would otherwise keep the
+ * shadows of an earlier process. It repeats SILENCE in answer to each frame (one a second), because the peer may have
+ * missed it or may have declared this node dead.
  */
 public final class DisabledReplication implements Replication {
 

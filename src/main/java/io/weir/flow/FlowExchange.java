@@ -13,18 +13,21 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
 /**
- * Replication of flows without its thread: sends this node's flows to every peer and keeps every peer's flows as
- * shadows. Time is an argument, in nanoseconds of any monotonic clock; no method blocks. Not thread-safe.
+ * The logic of flow replication: sends this node's flows to every peer, and keeps every peer's flows as shadows. Times
+ * are nanoseconds of a monotonic clock. No method blocks. Not thread-safe.
  *
- * <p>The last node that reported a flow as open counts as its owner. {@link ReplicatedFlows} decides when two nodes
- * carry the same flow; {@link OrphanedFlows} handles the flows of absent nodes, and {@link VipMoves} those of a VIP that has moved.
+ * <p>A flow's owner is the last node that reported it as open. {@link ReplicatedFlows} resolves flows that two nodes
+ * carry, {@link OrphanedFlows} handles the flows of absent nodes, and {@link VipMoves} handles those of a VIP that has
+ * moved.
  */
 final class FlowExchange {
 
-    /** Pause between two walks over the flow table, so that a peer that keeps asking does not keep this node busy. */
+    /**
+     * The minimum pause between two walks over the flow table, so that a peer's requests cannot keep this node busy.
+     */
     private static final long SYNC_PAUSE_NANOS = 100_000_000L;
 
-    /** A walk is made at least this often, to find flows whose events were lost. */
+    /** The flow table is walked at least this often, to find flows whose events were lost. */
     private static final long VERIFY_NANOS = 600_000_000_000L;
 
     private static final long LOST_CHECK_NANOS = 10_000_000L;
@@ -57,9 +60,9 @@ final class FlowExchange {
     private long clock;
 
     /**
-     * @param random for the first stream number, which must differ from an earlier process's, and for the secret of the
-     *     fingerprints
-     * @param sumNanos interval between two digests to a peer
+     * @param random chooses the fingerprint secret and the first stream number, which must differ from an earlier
+     *     process's
+     * @param sumNanos the interval between two digests to a peer
      */
     FlowExchange(NodeId self, OwnFlows own, Shadows shadows, RandomGenerator random, long sumNanos, long now) {
         this.own = own;
@@ -86,7 +89,7 @@ final class FlowExchange {
         }
     }
 
-    /** @param at time of the event */
+    /** @param at the time of the event */
     void opened(FlowRecord flow, long at, long now) {
         if (outgoing.isEmpty()) {
             return;
@@ -118,7 +121,10 @@ final class FlowExchange {
         }
     }
 
-    /** Peers that hear nothing of a flow must still hear that an earlier one between the same ports is over. */
+    /**
+     * If a flow replaces an earlier one with the same addresses and ports, peers that cannot hold the new kind of flow
+     * must still learn that the earlier one has closed.
+     */
     private void endDisplaced(FlowRecord flow, long at, long now) {
         if (flow.kind() != FlowKind.PLAIN && carried.contains(flow)) {
             FlowKind earlier = carried.kindOf(flow);
@@ -160,7 +166,7 @@ final class FlowExchange {
         orphans.dead(peer, survivors, now);
     }
 
-    /** The peer left on purpose. Its data path may keep forwarding. */
+    /** Handles a peer that shut down cleanly. Its data path may keep forwarding. */
     void left(NodeId peer, long now) {
         clock = now;
         down(peer);
@@ -184,7 +190,7 @@ final class FlowExchange {
     void frame(NodeId peer, byte[] bytes, long now) {
         clock = now;
         if (FlowFrameReader.isOfAnotherVersion(bytes)) {
-            otherVersion++; // not answered: two nodes that do not understand each other would reply for ever
+            otherVersion++; // not answered, or two incompatible nodes would reply to each other forever
             return;
         }
         try {
@@ -215,7 +221,10 @@ final class FlowExchange {
                         clock));
     }
 
-    /** Does what is due. Call it after every batch of events and frames, and at the time that {@link #due} returns. */
+    /**
+     * Runs the work that is due. Call this after each batch of events and frames, and at the time that {@link #due}
+     * returns.
+     */
     void tick(long now) {
         clock = now;
         checkLostEvents(now);
@@ -253,7 +262,7 @@ final class FlowExchange {
         }
     }
 
-    /** Events of this node's flows were lost: sends all flows again. */
+    /** Resends all flows, because events of this node's flows were lost. */
     void lost(long now) {
         stopSync();
         outgoing.values().forEach(peer -> peer.restart(now));
@@ -264,9 +273,11 @@ final class FlowExchange {
         sync = Optional.empty();
     }
 
-    /** A walk that sends to nobody gives way, so that a joining peer does not wait for its end. */
+    /** Starts or continues a walk. A walk that only verifies the index is aborted for a peer that needs flows. */
     private void sync(long now) {
-        if (sync.map(TableSync::isUnheard).orElse(true) && now - syncEnded >= SYNC_PAUSE_NANOS && !outgoing.isEmpty()) {
+        if (sync.map(TableSync::hasNoPeers).orElse(true)
+                && now - syncEnded >= SYNC_PAUSE_NANOS
+                && !outgoing.isEmpty()) {
             List<OutgoingStream> peers = outgoing.values().stream()
                     .filter(peer -> !peer.requestedBuckets().isEmpty())
                     .toList();
@@ -290,7 +301,7 @@ final class FlowExchange {
         return due;
     }
 
-    /** Whether this node knows all flows of all linked peers. */
+    /** Whether this node has all flows of all linked peers. */
     boolean isInSync() {
         return links.keySet().stream().allMatch(peer -> incoming(peer).isInSync());
     }
@@ -302,17 +313,14 @@ final class FlowExchange {
                 .sum();
     }
 
-    /** Frees the memory outside the heap. The shadows stay. */
+    /** Frees the off-heap memory. The shadows stay in the kernel. */
     void close() {
         stopSync();
         carried.clear();
         incoming.values().forEach(peer -> peer.dead(clock));
     }
 
-    /**
-     * Flows of this node that no living peer has acknowledged: they would be lost with this node. All of them if there
-     * is no peer.
-     */
+    /** The number of flows that no live peer has acknowledged, and that would be lost with this node. */
     private long unprotected() {
         if (outgoing.isEmpty()) {
             return own.count();
@@ -324,14 +332,14 @@ final class FlowExchange {
                 .orElseGet(own::count); // during the first sync it is unknown which flows a peer has
     }
 
-    /** How many flows of this node a peer will never hold; empty until it was sent all others. */
+    /** The number of this node's flows that a peer can never hold; empty until all other flows have been sent to it. */
     Optional<Long> unheld(NodeId peer) {
         return Optional.ofNullable(outgoing.get(peer))
                 .filter(OutgoingStream::hasSentAll)
                 .map(OutgoingStream::unheld);
     }
 
-    /** The linked peers of which this node could not carry every flow on. */
+    /** The linked peers whose flows this node could not all take over. */
     Set<NodeId> incomplete() {
         return links.keySet().stream()
                 .filter(peer -> !incoming(peer).isComplete())

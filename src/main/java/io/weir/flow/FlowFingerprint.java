@@ -7,14 +7,14 @@ import io.weir.model.IpAddress;
 import java.util.Arrays;
 
 /**
- * A 64-bit hash of a flow, keyed with a secret that the two comparing nodes share. Without the secret, clients could
- * choose ports and addresses that make different flows look the same.
+ * A 64-bit hash of a flow, keyed with a secret that the two comparing nodes share. If it had no secret, clients could
+ * choose addresses and ports that collide.
  *
- * <p>From the top: 45 bits identity (protocol, client, VIP), of which the first ten are the bucket; 18 bits for the
- * target's address and port, the splice and the mode, hashed together with the identity, so that two flows that swap their targets do not cancel
- * out in a sum; one bit for the user of the fingerprint, zero here.
+ * <p>The top 45 bits are the identity (protocol, client, VIP), and their first ten are the bucket. The next 18 bits
+ * cover the target, the splice and the mode. They are hashed together with the identity, so that two flows that swap
+ * targets do not cancel out in a sum. The lowest bit is zero and free for the caller.
  *
- * <p>Among a million flows, two have the same identity once in 64 times. The two are then replicated as one.
+ * <p>With a million flows, the chance of an identity collision is 1 in 64. The two flows are then replicated as one.
  */
 final class FlowFingerprint {
 
@@ -40,14 +40,17 @@ final class FlowFingerprint {
         return both == 0 ? REST + 1 : both; // zero means "no flow"
     }
 
-    /** Above the bits of a port. Zero for a plain flow, whose fingerprint must be the same in versions without splices. */
+    /**
+     * The splice, shifted above the port's bits. Zero for a plain flow, to match the fingerprint of versions without
+     * splices.
+     */
     private static long splice(FlowRecord flow) {
         return flow.splice()
                 .map(splice -> (long) splice.offset() << 24 | (long) splice.scales() << 16)
                 .orElse(0L);
     }
 
-    /** Zero without a translated source and without direct return, for the same reason. */
+    /** Zero for a flow without source translation or direct return, to match the fingerprint of earlier versions. */
     private static long mode(FlowRecord flow) {
         if (flow.directReturn().isPresent()) {
             DirectReturn way = flow.directReturn().get();
@@ -65,7 +68,10 @@ final class FlowFingerprint {
         return identity(one) == identity(other);
     }
 
-    /** The index of the last fingerprint of each flow, in ascending order. A map would box each of a million. */
+    /**
+     * The index of the last fingerprint of each flow, in ascending order. Avoids a map, which would box millions of
+     * values.
+     */
     static int[] lastOfEach(long[] fingerprints) {
         long[] seen = new long[4 * Integer.highestOneBit(fingerprints.length + 1)];
         int[] last = new int[fingerprints.length];
@@ -88,12 +94,12 @@ final class FlowFingerprint {
         return fingerprint >>> REST_BITS;
     }
 
-    /** Identity bits for a hash table's index: not those that choose the bucket. */
+    /** The low bits of the identity, for a hash table's index. They are independent of the bucket. */
     static int spread(long fingerprint) {
         return (int) identity(fingerprint);
     }
 
-    /** Every bit of the result depends on every bit given: the finaliser of SplitMix64. */
+    /** The finalizer of SplitMix64: every bit of the result depends on every input bit. */
     static long mix(long word) {
         long mixed = (word ^ (word >>> 30)) * 0xbf58476d1ce4e5b9L;
         mixed = (mixed ^ (mixed >>> 27)) * 0x94d049bb133111ebL;

@@ -10,11 +10,11 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * A set of flow fingerprints with the XOR and the count of each bucket. Sets with different secrets cannot be
- * compared. A large set takes 11 to 22 bytes a flow outside the Java heap, until it shrinks or {@link #clear} is called.
+ * A set of flow fingerprints that maintains the XOR and the count of each bucket. Sets with different secrets cannot be
+ * compared. A large set takes 11 to 22 bytes a flow off the heap, until it shrinks or {@link #clear} is called.
  *
- * <p>{@link #begin} starts a generation: what is put from then on is marked, and {@link #sweep} removes what was not
- * put again.
+ * <p>For mark and sweep, {@link #begin} starts a generation, and {@link #sweep} removes the flows that have not been
+ * put since.
  */
 final class FlowFingerprintSet {
 
@@ -74,9 +74,9 @@ final class FlowFingerprintSet {
     }
 
     /**
-     * Puts a flow. It replaces one of the same identity.
+     * Adds a flow, replacing one with the same identity.
      *
-     * @return whether the flow is new or has another target or splice than before
+     * @return whether the flow is new or its target or splice has changed
      */
     boolean put(long fingerprint) {
         int slot = slot(fingerprint);
@@ -96,7 +96,7 @@ final class FlowFingerprintSet {
         return true;
     }
 
-    /** @return whether the set had it */
+    /** Removes a flow, and returns whether it was present. */
     boolean remove(long fingerprint) {
         int slot = slot(fingerprint);
         if (slots.get(slot) == 0) {
@@ -117,7 +117,7 @@ final class FlowFingerprintSet {
         Arrays.fill(sums, 0);
     }
 
-    /** Begins a generation. One that was not ended is discarded. */
+    /** Starts a generation, and abandons an unfinished one. */
     void begin() {
         for (int slot = 0; slot < slots.length; slot++) {
             if (slots.get(slot) != 0) {
@@ -128,10 +128,7 @@ final class FlowFingerprintSet {
     }
 
     /**
-     * Ends the generation.
-     *
-     * @param buckets the buckets to sweep
-     * @return number of removed flows
+     * Ends the generation: removes the flows in these buckets that were not put during it, and returns their number.
      */
     int sweep(BitSet buckets) {
         int before = size;
@@ -168,7 +165,7 @@ final class FlowFingerprintSet {
         return differing;
     }
 
-    /** The flow's slot, or the free one where it would be put. */
+    /** The flow's slot, or the free slot where it would be inserted. */
     private int slot(long fingerprint) {
         int mask = slots.length - 1;
         int slot = FlowFingerprint.spread(fingerprint) & mask;
@@ -180,7 +177,7 @@ final class FlowFingerprintSet {
         return slot;
     }
 
-    /** Frees a slot and moves up the entries behind it that a search would no longer find. */
+    /** Frees a slot, and shifts later entries back so that linear probing still finds them. */
     private void clear(int slot) {
         long gone = slots.get(slot) & ~GENERATION;
         size--;
@@ -210,13 +207,15 @@ final class FlowFingerprintSet {
         old.free();
     }
 
-    /** An array of longs. Only a small one is on the heap, so that the heap need not grow with the connections. */
+    /**
+     * An array of longs. Large arrays are off the heap, so that the heap need not grow with the number of connections.
+     */
     private static final class Slots {
         private static final int MOST_ON_HEAP = 1 << 15;
 
         final int length;
         private final Optional<Arena> arena;
-        private final LongBuffer memory; // several times as fast as a segment without the second compiler
+        private final LongBuffer memory; // several times as fast as a MemorySegment without the C2 compiler
 
         Slots(int length) {
             this.length = length;

@@ -4,12 +4,12 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * The messages of flow replication. Each node sends its own flows in numbered frames of a stream ({@link OwnerFrame}),
- * and answers the frames of its peers ({@link Answer}); so both kinds go in both directions.
+ * The messages of flow replication. Each node sends its own flows as a stream of numbered frames ({@link OwnerFrame})
+ * and answers the frames of its peers ({@link Answer}), so both kinds travel in both directions.
  */
 sealed interface FlowFrame {
 
-    /** The owner's stream that the frame belongs to. A restarted stream has a new number. */
+    /** The number of the owner's stream. A restarted stream has a new number. */
     int stream();
 
     /** Sent by the owner of the flows. */
@@ -27,18 +27,19 @@ sealed interface FlowFrame {
     sealed interface Answer extends FlowFrame {}
 
     /**
-     * @param number of the frame in the stream, starting at 1
-     * @param millis low 32 bits of the owner's clock when the frame was begun; only differences between frames have a
-     *     meaning
+     * The header of a frame.
+     *
+     * @param number the frame's sequence number in the stream, starting at 1
+     * @param millis the low 32 bits of the owner's clock when the frame was begun. Only differences are meaningful
      */
     record Head(int stream, int number, int millis) {}
 
     /**
      * Starts a stream. The owner sends nothing more until this is acknowledged, so a peer that does not listen costs
-     * nothing. It is repeated in the same stream each second while the stream waits for its walk.
+     * nothing. It is repeated every second while the stream waits for its table walk.
      *
-     * @param table identifies the owner's flow table, see {@link OwnFlows#table}
-     * @param secret key of the fingerprints in digests
+     * @param table the id of the owner's flow table; see {@link OwnFlows#table}
+     * @param secret the key of the fingerprints in digests
      */
     record Hello(Head head, long table, long secret) implements OwnerFrame {}
 
@@ -48,7 +49,7 @@ sealed interface FlowFrame {
     /** Opened and closed flows, in the order of their events. */
     record Changes(Head head, List<Change> changes) implements OwnerFrame {}
 
-    /** The announced buckets are complete: a flow in them that was not sent does not exist any more. */
+    /** The announced buckets are complete. Any flow in them that was not sent no longer exists. */
     record End(Head head, Digest digest) implements OwnerFrame {}
 
     /** The digest of all flows sent so far. */
@@ -63,7 +64,7 @@ sealed interface FlowFrame {
         static final Silence FRAME = new Silence(new Head(0, 0, 0));
     }
 
-    /** A flow that the owner carries, or one that it carries no longer. */
+    /** A flow that the owner has opened or closed. */
     record Change(boolean open, FlowRecord flow) {}
 
     /** All frames up to this number were applied. */

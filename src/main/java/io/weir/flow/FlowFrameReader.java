@@ -11,7 +11,7 @@ final class FlowFrameReader {
 
     private FlowFrameReader() {}
 
-    /** Whether a node of another version wrote the frame. Such frames are counted apart from malformed ones. */
+    /** Whether the frame has an unknown version. Such frames are counted separately from malformed ones. */
     static boolean isOfAnotherVersion(byte[] frame) {
         return frame.length > 0 && !isKnown(frame[0]);
     }

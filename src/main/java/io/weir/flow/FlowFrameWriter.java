@@ -10,11 +10,11 @@ import java.util.BitSet;
  *
  * <pre>
  * HELLO        table (8), secret of fingerprints (8)
- * BEGIN, ASK   a bit a bucket (128), the first in the lowest bit of the first byte
+ * BEGIN, ASK   one bit for each bucket (128), the first in the lowest bit of the first byte
  * CHANGES      see {@link ChangesWriter}
  * END, SUM     flows (4), root (8)
  * BUCKET_SUMS  for each bucket its flows (4) and their sum (8)
- * SILENCE      nothing, and all of its head is zero
+ * SILENCE      nothing, and the rest of the header is zero
  * ACK, DIFFER, AGAIN  nothing
  * </pre>
  */
@@ -24,8 +24,8 @@ final class FlowFrameWriter {
     static final byte VERSION = 2;
 
     /**
-     * The version of CHANGES with close flags, see {@link PeerLink#readsCloseFlags}. Without them, it is higher than {@link #VERSION} by
-     * one for each {@link FlowKind}, up to the newest in the frame, see {@link PeerLink#holds}.
+     * The version of CHANGES frames with close flags; see {@link PeerLink#readsCloseFlags}. Any other CHANGES frame has
+     * {@link #VERSION} plus the ordinal of its newest {@link FlowKind}; see {@link PeerLink#holds}.
      */
     static final int NEWEST_VERSION = 6;
 
@@ -35,7 +35,7 @@ final class FlowFrameWriter {
 
     private FlowFrameWriter() {}
 
-    /** The lowest version of a frame with this flow. */
+    /** The lowest frame version that can carry this flow. */
     static int versionFor(FlowRecord flow) {
         return flow.closeFlags().isEmpty() ? VERSION + flow.kind().ordinal() : NEWEST_VERSION;
     }

@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.flow;
 
-/** What a node must know to carry a flow on. A version that knows one kind knows those before it. */
+/**
+ * The feature that a node must support to take over a flow. A version that supports one kind supports all earlier
+ * kinds.
+ */
 public enum FlowKind {
     PLAIN,
     SPLICED,
-    /** Its source is translated. */
+    /** The flow's source address is translated. */
     TRANSLATED,
-    /** Its target answers the client directly. */
+    /** The flow's target answers the client directly. */
     DIRECT,
-    /** Its source address stays with its host, so no peer is told of it. */
+    /** The flow's translated source address cannot move to another host, so the flow is never replicated. */
     HOST_BOUND;
 
     public static final FlowKind NEWEST = DIRECT;

@@ -4,9 +4,9 @@ package io.weir.flow;
 public interface FlowListener {
 
     /**
-     * The data path confirmed a flow, promoted a shadow or claimed one.
+     * The data path confirmed a flow, or promoted or claimed a shadow.
      *
-     * @param nanos time of the event, of {@link System#nanoTime}
+     * @param nanos the time of the event, from {@link System#nanoTime}
      */
     void opened(FlowRecord flow, long nanos);
 

@@ -8,8 +8,8 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Knows which node carries which flow, this node included. Applying one peer's stream needs it to check the flows of
- * all others.
+ * Knows which nodes carry a flow, including this node. It gives each peer's stream access to the flows of the other
+ * nodes.
  */
 final class FlowOwners {
 
@@ -48,33 +48,30 @@ final class FlowOwners {
         return carried.contains(flow);
     }
 
-    /** The newest kind of flow that a peer may hold. Only of a linked one is the version known. */
+    /** The newest kind of flow that a peer can hold. A peer without a link is assumed to have the newest version. */
     FlowKind heldBy(NodeId peer) {
         OutgoingStream stream = outgoing.get(peer);
         return stream == null ? FlowKind.NEWEST : stream.holds();
     }
 
-    /** Whether the peer can be told of the flow that this node carries between the same ports. */
-    boolean canTell(NodeId peer, FlowRecord flow) {
+    /** Whether the peer can hold this node's flow with the same addresses and ports. */
+    boolean canHold(NodeId peer, FlowRecord flow) {
         return heldBy(peer).covers(carried.kindOf(flow));
     }
 
-    /** The flow's bucket among this node's own flows. */
+    /** The flow's bucket in this node's own index. */
     int ownBucket(FlowRecord flow) {
         return FlowFingerprint.bucket(carried.flows().of(flow));
     }
 
-    /** This node gives a flow up to a peer. */
+    /** Reports a flow as closed here, because a peer now carries it. */
     void giveUp(FlowRecord flow) {
         if (carried.contains(flow)) {
             givenUp.accept(flow);
         }
     }
 
-    /**
-     * Sends a flow of this node to a peer that has reported the same flow, or an earlier one of the same port, as
-     * closed.
-     */
+    /** Resends this node's flow to a peer that has reported a flow with the same addresses and ports as closed. */
     void resend(NodeId peer, FlowRecord flow) {
         Optional.ofNullable(outgoing.get(peer))
                 .ifPresent(stream -> own.find(flow).ifPresent(found -> sendOpened.accept(stream, found)));

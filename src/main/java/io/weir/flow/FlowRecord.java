@@ -9,18 +9,19 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * A confirmed flow as nodes send it to each other. It has ages and no timestamps, because the clocks of hosts differ.
+ * A confirmed flow, as nodes send it to each other. It has ages instead of timestamps, because the clocks of hosts
+ * differ.
  *
- * @param client address and port of the client
- * @param vip address and port that the client connects to; with protocol and client it identifies the flow
+ * @param client the client's address and port
+ * @param vip the address and port that the client connects to. With protocol and client, it identifies the flow
  * @param target the backend
- * @param proxy name of the proxy that accepted it; empty if it is no longer configured
- * @param age since it was confirmed
- * @param idle time since its last packet, in whole seconds
- * @param splice without which no node can carry a spliced flow on
- * @param source what the target sees, if that is not the client
- * @param directReturn how its packets reach a target that answers directly
- * @param closeFlags the FINs and RSTs that have passed; they are no part of the flow's identity or fingerprint
+ * @param proxy the name of the proxy that accepted the flow; empty if that is no longer configured
+ * @param age the time since the flow was confirmed
+ * @param idle the time since the flow's last packet, in whole seconds
+ * @param splice the sequence offset and window scales of a spliced flow
+ * @param source the translated source that the target sees instead of the client
+ * @param directReturn how packets reach a target that answers the client directly
+ * @param closeFlags the FINs and RSTs seen so far. They are not part of the flow's identity or fingerprint
  */
 public record FlowRecord(
         Protocol protocol,
@@ -40,7 +41,7 @@ public record FlowRecord(
         return !client.address().isLoopback();
     }
 
-    /** A flow whose target sees the client. */
+    /** A flow without source translation or direct return. */
     public FlowRecord(
             Protocol protocol,
             Flow.Peer client,

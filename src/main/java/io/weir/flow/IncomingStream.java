@@ -52,7 +52,7 @@ final class IncomingStream {
         long repairs;
         long restarts;
 
-        /** Frames that send all flows, or tell that they wait for their walk. */
+        /** Frames of an initial sync, and repeated HELLO frames while the owner waits to start one. */
         long progress;
     }
 
@@ -81,15 +81,12 @@ final class IncomingStream {
         return agreed && hasAllFlows();
     }
 
-    /** Whether this node could carry all of them on. During a repair it has forgotten which it lacked. */
+    /** Whether this node could take over all of the owner's flows. False during a repair, when that is unknown. */
     boolean isComplete() {
         return isInSync() && state != State.REPAIRING && !flows.requests().lacksFlows();
     }
 
-    /**
-     * A link to the owner is up. The owner may have missed the last answer, or may be another process with another
-     * clock.
-     */
+    /** Handles a new link to the owner, which may have missed the last answer or restarted with another clock. */
     void up() {
         delay = new TransitDelay();
         if (state != State.LOST && applied > 0) {
@@ -111,7 +108,7 @@ final class IncomingStream {
         asking = false;
     }
 
-    /** Asks the owner for its digest. It does not count as in sync until that has arrived. */
+    /** Asks the owner for its digest. The stream counts as not in sync until the digest arrives. */
     void compareNow() {
         if (state == State.SILENT) {
             return;
@@ -133,7 +130,8 @@ final class IncomingStream {
             return;
         }
         if (state == State.LOST || state == State.SILENT) {
-            sendRestartRequest(frame.stream(), now); // or the SILENCE came from an earlier process
+            sendRestartRequest(
+                    frame.stream(), now); // in state SILENT, the SILENCE may have come from an earlier process
             return;
         }
         if (frame.stream() != stream) {
@@ -176,7 +174,7 @@ final class IncomingStream {
 
     private void onHello(FlowFrame.Hello hello, long now) {
         if (state == State.HELLO_RECEIVED && hello.stream() == stream) {
-            counts.progress++; // the owner is busy with a walk for others
+            counts.progress++; // the owner is busy with a walk for other peers
         }
         flows.onHello(hello);
         stream = hello.stream();
@@ -217,7 +215,7 @@ final class IncomingStream {
         }
     }
 
-    /** @param all see {@link ReplicatedFlows#drop} */
+    /** See {@link ReplicatedFlows#drop}. */
     void drop(boolean all, long now) {
         if (hasAllFlows()) {
             flows.drop(all, now);
@@ -236,7 +234,7 @@ final class IncomingStream {
         }
     }
 
-    /** Gives the stream up and requests a new one. */
+    /** Abandons the stream and requests a new one. */
     void requestRestart(long now) {
         counts.restarts++;
         state = State.LOST;
@@ -246,14 +244,14 @@ final class IncomingStream {
     }
 
     /** Asks the owner to start a new stream, at most once a second. */
-    private void sendRestartRequest(int told, long now) {
+    private void sendRestartRequest(int lostStream, long now) {
         if (now - lostAt >= RESTART_RETRY_NANOS) {
             lostAt = now;
-            answers.accept(new FlowFrame.Again(told));
+            answers.accept(new FlowFrame.Again(lostStream));
         }
     }
 
-    /** Sends what is due. */
+    /** Requests the buckets whose retry is due. */
     void tick(long now) {
         if (state != State.LIVE || asking && now - askedAt < ASK_AGAIN_NANOS) {
             return;
@@ -262,7 +260,7 @@ final class IncomingStream {
         asking = !due.isEmpty();
         if (asking) {
             askedAt = now;
-            owners.resend(owner, flows.requests().settle(now)); // either node may be the one that must give a flow up
+            owners.resend(owner, flows.requests().settle(now)); // either node may have to give up a contested flow
             answers.accept(new FlowFrame.Ask(stream, due));
         }
     }

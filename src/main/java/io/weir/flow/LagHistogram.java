@@ -3,8 +3,8 @@ package io.weir.flow;
 import java.time.Duration;
 
 /**
- * Time from an event of the data path until a peer has applied it. Quantiles cover the last 30 to 60 seconds, in steps
- * of 12 % from 10 µs on.
+ * A histogram of the time from a data path event until a peer has applied it. Quantiles cover the last 30 to 60
+ * seconds. Buckets start at 10 µs and grow by 12 %.
  */
 final class LagHistogram {
 
@@ -18,17 +18,14 @@ final class LagHistogram {
     private long since = Long.MIN_VALUE;
 
     void add(long lagNanos, int events, long now) {
-        turn(now);
+        rotate(now);
         double steps = Math.log(Math.max(lagNanos, FIRST) / FIRST) / Math.log(STEP);
         current[(int) Math.min(Math.ceil(steps), STEPS - 1)] += events;
     }
 
-    /**
-     * @param share of events that were at least as fast, 0 to 1
-     * @return zero without events
-     */
+    /** The quantile for a share between 0 and 1; zero if there were no events. */
     Duration quantile(double share, long now) {
-        turn(now);
+        rotate(now);
         long all = 0;
         for (int i = 0; i < STEPS; i++) {
             all += current[i] + previous[i];
@@ -44,7 +41,7 @@ final class LagHistogram {
         return Duration.ZERO;
     }
 
-    private void turn(long now) {
+    private void rotate(long now) {
         if (since == Long.MIN_VALUE || now - since >= 2 * WINDOW_NANOS) {
             current = new long[STEPS];
             previous = new long[STEPS];

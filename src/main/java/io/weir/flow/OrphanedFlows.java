@@ -13,10 +13,10 @@ import java.util.function.Predicate;
 
 /**
  * Decides who takes over the flows of absent nodes. The remaining nodes divide them by rendezvous hashing, and
- * each claims its share: at once if the owner is dead, and after {@link Replication#ABSENCE} if it left on purpose or
+ * each claims its share: at once if the owner is dead, and after {@link Replication#ABSENCE} if it shut down cleanly or
  * was absent when this process started, because its data path may still forward and its process may return.
  *
- * <p>What a node does not claim, every other node claims later. So no flow is lost because two nodes had different
+ * <p>Flows that are still unclaimed later are claimed by every node. So no flow is lost because two nodes had different
  * views of the cluster.
  *
  * <pre>
@@ -43,12 +43,12 @@ final class OrphanedFlows {
 
     /**
      * @param shared whether this node has claimed its share
-     * @param tries remaining attempts to claim all, while there is no room
+     * @param tries the remaining attempts to claim all flows, which fails while the flow table is full
      */
     private record Absentee(boolean shared, int tries, long due) {}
 
     /**
-     * @param holds the newest kind of flow of which a peer gets a share
+     * @param holds gives the newest kind of flow that a peer can take over
      * @param gone called with an owner before any of its flows is claimed
      */
     OrphanedFlows(NodeId self, Shadows shadows, Function<NodeId, FlowKind> holds, Consumer<NodeId> gone) {
@@ -58,12 +58,12 @@ final class OrphanedFlows {
         this.gone = gone;
     }
 
-    /** The owner may return soon. */
+    /** Marks an owner as absent. It may return soon. */
     void absent(NodeId owner, long now) {
         absentees.put(owner, new Absentee(false, TRIES, now + ABSENCE_NANOS));
     }
 
-    /** @param survivors living nodes; this node counts even if it is missing here */
+    /** @param survivors the live nodes. This node is included even if it is not listed */
     void dead(NodeId owner, Collection<NodeId> survivors, long now) {
         share(owner, survivors, now);
         absentees.forEach((other, absentee) -> {
@@ -83,7 +83,7 @@ final class OrphanedFlows {
         absentees.remove(owner);
     }
 
-    /** Makes the claims that are due. */
+    /** Claims the flows that are due. */
     void tick(Collection<NodeId> peers, long now) {
         for (NodeId owner : List.copyOf(absentees.keySet())) {
             Absentee absentee = Objects.requireNonNull(absentees.get(owner));

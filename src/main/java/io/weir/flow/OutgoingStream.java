@@ -18,7 +18,7 @@ import java.util.Deque;
  */
 final class OutgoingStream {
 
-    /** Limit of the queued and unacknowledged bytes: ten seconds of changes at 10,000 a second. */
+    /** The limit for queued and unacknowledged bytes: ten seconds of changes at 10,000 a second. */
     static final int MOST_BYTES = 2 << 20;
 
     /** The walk pauses at this many unacknowledged frames, so that a change never waits behind many of them. */
@@ -26,7 +26,7 @@ final class OutgoingStream {
 
     static final long LINGER_NANOS = 2_000_000;
 
-    /** Nobody waits for a single flow of a walk, and full frames cost both nodes less. */
+    /** Flows from a walk are not urgent, and full frames cost both nodes less. */
     private static final long WALK_LINGER_NANOS = 100_000_000;
 
     private static final long HELLO_RETRY_NANOS = 1_000_000_000;
@@ -53,10 +53,10 @@ final class OutgoingStream {
     private int batchEvents;
     private long batchOldest;
 
-    /** Written, and not yet accepted by the link. */
+    /** Frames that the link has not accepted yet. */
     private final Deque<byte[]> queue = new ArrayDeque<>();
 
-    /** Written, and not yet acknowledged. */
+    /** Frames that the peer has not acknowledged yet. */
     private final Deque<Sent> underway = new ArrayDeque<>();
 
     private int underwayBytes;
@@ -68,8 +68,8 @@ final class OutgoingStream {
     private final Counts counts = new Counts();
 
     /**
-     * @param events opened and closed flows in the frame, without those of a walk
-     * @param oldest time of the first of these events
+     * @param events the number of open and close events in the frame, not counting flows from a walk
+     * @param oldest the time of the first of these events
      */
     private record Sent(int number, int bytes, int events, long oldest, long openings) {}
 
@@ -82,9 +82,9 @@ final class OutgoingStream {
 
     /**
      * @param table see {@link OwnFlows#table}
-     * @param stream number of the first stream; must be new to the peer, so that late answers to an earlier stream are
-     *     recognised
-     * @param sumNanos interval between two digests
+     * @param stream the first stream number. It must be new to the peer, so that late answers to an earlier stream are
+     *     recognized
+     * @param sumNanos the interval between two digests
      */
     OutgoingStream(
             PeerLink link, OwnFlowIndex own, long table, LagHistogram lags, int stream, long sumNanos, long now) {
@@ -114,17 +114,17 @@ final class OutgoingStream {
         return state == State.LIVE || state == State.REPAIRING;
     }
 
-    /** Flows that this peer cannot hold. */
+    /** The number of flows that this peer cannot hold. */
     long unheld() {
         return own.hidden();
     }
 
-    /** Flows opened since the start that this peer has not acknowledged, and those that it cannot hold. */
+    /** The number of opened flows that this peer has not acknowledged, plus those that it cannot hold. */
     long unacknowledged() {
         return own.hidden() + (underway.isEmpty() && batch.isEmpty() ? 0 : own.openings() - openingsAcknowledged);
     }
 
-    /** @param at time of the event */
+    /** @param at the time of the event */
     void change(boolean open, FlowRecord flow, long at, long now) {
         if (state == State.HELLO_SENT || state == State.WAITING || !own.shows(flow)) {
             return;
@@ -142,7 +142,7 @@ final class OutgoingStream {
         }
     }
 
-    /** @return false if the stream was restarted instead */
+    /** Adds a change to the batch. Returns false if the stream was restarted instead. */
     private boolean add(boolean open, FlowRecord whole, long now) {
         FlowRecord flow = link.readsCloseFlags() ? whole : whole.withCloseFlags(CloseFlags.NONE);
         if (batch.isEmpty()) {
@@ -156,7 +156,7 @@ final class OutgoingStream {
         return state != State.HELLO_SENT && batch.add(open, flow);
     }
 
-    /** The peer needs these buckets again. */
+    /** Schedules these buckets to be sent again. */
     void resend(BitSet buckets) {
         if (hasSentAll()) {
             requested.or(buckets);
@@ -208,12 +208,12 @@ final class OutgoingStream {
         }
     }
 
-    /** Sends what is due. */
+    /** Sends the frames that are due. */
     void tick(long now) {
         if (state == State.HELLO_SENT && now - lastHello >= HELLO_RETRY_NANOS && queue.isEmpty()) {
             sendHello(now);
         }
-        // A walk for others may take long, and a peer that heard nothing meanwhile would call itself ready.
+        // A walk for other peers may take long. Without these frames, a waiting peer would declare itself ready.
         if (state == State.WAITING && now - lastHello >= HELLO_RETRY_NANOS && underway.isEmpty()) {
             enqueueHello(now);
         }
@@ -283,13 +283,13 @@ final class OutgoingStream {
         }
     }
 
-    /** Sends all flows again, in a new stream: what the peer has may be wrong. */
+    /** Resends all flows in a new stream, because the peer's copy may be wrong. */
     void restart(long now) {
         counts.restarts++;
         sendHello(now);
     }
 
-    /** Drops what is queued; the link is no longer used. */
+    /** Drops all queued frames. */
     void close() {
         state = State.HELLO_SENT;
         number = 0;

@@ -9,8 +9,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The flows that this node carries, as fingerprints: built from the data path's events and from walks over its table.
- * The digests for peers are made of it. It is complete once a walk has ended, and stays so as long as no event is lost.
+ * The fingerprints of the flows that this node carries, from which the digests for peers are computed. The index is
+ * built from the data path's events and from walks over its table. It is complete once a walk has ended, and stays
+ * complete unless an event is lost.
  */
 final class OwnFlowIndex {
 
@@ -18,13 +19,13 @@ final class OwnFlowIndex {
 
     private final FlowFingerprintSet flows;
 
-    /** Those of {@link #flows} that are not plain, by their kinds. They are subtracted for peers that cannot hold them. */
+    /** The flows that are not plain, by kind. They are subtracted from the digests for peers that cannot hold them. */
     private final Map<FlowKind, FlowFingerprintSet> special = new EnumMap<>(FlowKind.class);
 
-    /** Made once, because making it for each flow would cost more than noting the flow. */
+    /** Created once, because allocating it for each flow would cost more than indexing the flow. */
     private final Function<FlowKind, FlowFingerprintSet> makeSpecial;
 
-    /** By the ordinals of the kinds. */
+    /** The number of opened flows, by the ordinal of their kind. */
     private final long[] opened = new long[FlowKind.values().length];
 
     /** @param secret see {@link FlowFingerprint} */
@@ -56,7 +57,7 @@ final class OwnFlowIndex {
         return flows.size() > 0 && flows.contains(flows.of(flow));
     }
 
-    /** The kind of the flow that this node has between the same ports; plain if it has none. */
+    /** The kind of this node's flow with the same addresses and ports; PLAIN if there is none. */
     FlowKind kindOf(FlowRecord flow) {
         long fingerprint = flows.of(flow);
         return special.entrySet().stream()
@@ -76,7 +77,7 @@ final class OwnFlowIndex {
         special.values().forEach(FlowFingerprintSet::begin);
     }
 
-    /** Notes a flow in place of any other between the same ports. */
+    /** Adds a flow, replacing any flow with the same addresses and ports. */
     void put(FlowRecord flow, long fingerprint) {
         flows.put(fingerprint);
         removeSpecial(fingerprint);
@@ -106,7 +107,7 @@ final class OwnFlowIndex {
         return new View(peer.holds());
     }
 
-    /** The flows that one peer is told of: those of the kinds that it holds. */
+    /** The flows that are sent to one peer: those of the kinds that it can hold. */
     final class View {
 
         private final FlowKind holds;
@@ -125,12 +126,12 @@ final class OwnFlowIndex {
                     .map(Map.Entry::getValue);
         }
 
-        /** Number of flows that the peer is not told of. */
+        /** The number of flows that are not sent to the peer. */
         int hidden() {
             return hiddenKinds().mapToInt(FlowFingerprintSet::size).sum();
         }
 
-        /** Flows opened since the start. */
+        /** The number of flows of these kinds that were opened since the start. */
         long openings() {
             return Arrays.stream(opened, 0, holds.ordinal() + 1).sum();
         }

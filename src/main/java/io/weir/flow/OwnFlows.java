@@ -3,31 +3,29 @@ package io.weir.flow;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Port: the confirmed flows of this node's own data path. Called by one thread. */
+/** The confirmed flows in this node's data path. Called by one thread. */
 public interface OwnFlows {
 
     /** Starts a walk over all flows. */
     Walk walk();
 
-    /** The present flow with the same protocol, client and VIP, whatever its target. */
+    /** The current flow with the same protocol, client and VIP, regardless of its target. */
     Optional<FlowRecord> find(FlowRecord flow);
 
     /** Requests endpoint probes for all idle TCP flows, to close those that have ended through another node. Does not wait. */
     void probeIdle();
 
-    /** Number of flows. */
     long count();
 
     /**
-     * Flow events that were lost since the data path was loaded, because the ring buffer was full. Never falls. When it
-     * rises, all flows must be sent again.
+     * The number of flow events lost to a full ring buffer since the data path was loaded. When it rises, all flows
+     * must be sent again.
      */
     long lost();
 
     /**
-     * Identifies the flow table. The number changes when the table is created anew, as after a reboot, and stays when
-     * only the process restarts and finds its flows again. It tells peers whether flows that are missing now have ended
-     * or were lost.
+     * The id of the flow table. It changes when the table is recreated, as after a reboot, and stays the same when only
+     * the process restarts. From it, peers can tell whether missing flows have ended or were lost.
      */
     long table();
 
@@ -38,7 +36,7 @@ public interface OwnFlows {
     interface Walk extends AutoCloseable {
 
         /**
-         * Passes the next slice to the consumer: at most some thousand flows, in their current state.
+         * Passes the next slice of at most a few thousand flows to the consumer, in their current state.
          *
          * @return whether more slices follow
          */

@@ -17,18 +17,16 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * The flows that one peer reports as its own, and their shadows in this node's kernel. Time is an argument, in
- * nanoseconds.
+ * The flows that one peer reports as its own, and their shadows in this node's kernel. Times are in nanoseconds.
  *
- * <p>When two nodes carry the same flow, one should give it up: the one whose last packet is at least two seconds
- * older, because the times of last packets are exact to a second only. If packets of a flow arrive at both nodes, both
- * keep it. If all of them arrive at one node, the other gives the flow up as soon as the owner sends it again. For
- * that, both nodes send the buckets with such flows again, at growing intervals. When a peer reports a flow as closed
- * that this node still carries, this node sends it to the peer again.
+ * <p>If two nodes carry the same flow, the node whose last packet is at least two seconds older gives it up. The margin
+ * is needed because packet times have a resolution of one second. So if packets arrive at both nodes, both keep the
+ * flow. To decide this, both nodes resend the buckets with such flows at growing intervals. If a peer closes a flow
+ * that this node still carries, this node resends it to the peer.
  *
- * <p>All reported flows are remembered as fingerprints, even those without room for a shadow, up to twice the number
- * that an owner of this node's size can carry. An owner that reports more counts as not in sync, and the rest is not
- * requested until it carries fewer.
+ * <p>All reported flows are remembered as fingerprints, even those that do not fit into the shadow table, up to twice
+ * that table's capacity. An owner that reports more counts as not in sync, and the rest is not requested until it
+ * carries fewer flows.
  */
 final class ReplicatedFlows {
 
@@ -41,15 +39,15 @@ final class ReplicatedFlows {
     private static final long DROP_NANOS = Duration.ofSeconds(10).toNanos();
 
     /**
-     * Refused flows are requested again when 1/16 of the room for shadows is free, because each request costs whole
+     * Refused flows are requested again only when 1/16 of the shadow table is free, because each request costs whole
      * buckets.
      */
     private static final int FREE_PART = 16;
 
-    /** The owner may be larger than this node: up to so many times. */
-    private static final int LARGER = 2;
+    /** The number of remembered flows, as a multiple of the shadow table's capacity. */
+    private static final int CAPACITY_FACTOR = 2;
 
-    /** Shadows that change their owner are collected up to this number, because there may be millions. */
+    /** Shadows that change their owner are handed over in batches of this size, because there may be millions. */
     private static final int HAND_OVER_BATCH = 1024;
 
     private final NodeId owner;
@@ -61,15 +59,15 @@ final class ReplicatedFlows {
     private BucketRequests requests = new BucketRequests();
     private BitSet announced = new BitSet();
 
-    /** The table has shadows of this owner from before its current stream. */
+    /** Whether the table has shadows of this owner from before its current stream. */
     private boolean hasOldShadows;
 
-    /** The table has shadows of this owner that it no longer reports. */
+    /** Whether the table has shadows that this owner no longer reports. */
     private boolean unreported;
 
     private long unreportedSince;
 
-    /** The owner reported more flows than are remembered, so no digest can match. */
+    /** Whether the owner reported more flows than are remembered, so that no digest can match. */
     private boolean overfull;
 
     /** Counted since this process started. */
@@ -101,13 +99,13 @@ final class ReplicatedFlows {
 
     /** Whether the owner reported more flows than are remembered, and there is still no room to request the rest. */
     boolean isOverfull() {
-        overfull &= flows.size() > most() - most() / FREE_PART;
+        overfull &= flows.size() > maxRemembered() - maxRemembered() / FREE_PART;
         return overfull;
     }
 
-    private long most() {
+    private long maxRemembered() {
         long capacity = shadows.capacity();
-        return capacity > Long.MAX_VALUE / LARGER ? capacity : LARGER * capacity;
+        return capacity > Long.MAX_VALUE / CAPACITY_FACTOR ? capacity : CAPACITY_FACTOR * capacity;
     }
 
     /** Whether the owner reported this flow with this target and splice. */
@@ -115,10 +113,7 @@ final class ReplicatedFlows {
         return flows.containsAsIs(flows.of(flow));
     }
 
-    /**
-     * The owner is dead, so its reports no longer count. If it returns, its table number tells whether it still has its
-     * flows.
-     */
+    /** Discards the reports of a dead owner. If it returns, its table id shows whether it still has its flows. */
     void dead() {
         flows.clear();
         hasOldShadows = true;
@@ -134,7 +129,7 @@ final class ReplicatedFlows {
         dropUnreported(false);
     }
 
-    /** The owner starts a stream and will send all of its flows. */
+    /** Handles the start of a stream, in which the owner will send all of its flows. */
     void onHello(FlowFrame.Hello hello) {
         table = hello.table();
         if (shadows.count(owner) == 0) {
@@ -149,7 +144,7 @@ final class ReplicatedFlows {
         overfull = false;
     }
 
-    /** All flows of these buckets follow. */
+    /** Handles the announcement that all flows of these buckets follow. */
     void onBegin(BitSet buckets) {
         announced = buckets;
         requests.granted(buckets);
@@ -157,9 +152,9 @@ final class ReplicatedFlows {
     }
 
     /**
-     * The announced buckets are complete.
+     * Handles the end of the announced buckets.
      *
-     * @param all whether these were all buckets
+     * @param all whether all buckets were announced
      */
     void onEnd(boolean all, long now) {
         int gone = flows.sweep(announced);
@@ -182,7 +177,7 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Another peer's report of this flow replaced the shadow. If this owner reported the flow too, requests it again.
+     * Requests a flow again if this owner has reported it, because another peer's report may have replaced the shadow.
      */
     void requestResend(FlowRecord flow) {
         long fingerprint = flows.of(flow);
@@ -207,10 +202,10 @@ final class ReplicatedFlows {
      * owner. If the owner lost its flow table, the flow is still open, and this node claims it. Otherwise the flow has
      * ended, and its shadow is removed.
      *
-     * <p>Other nodes may claim the same flow: a node that does not know the other owners' flows cannot divide them.
+     * <p>Several nodes may claim the same flow, because they cannot divide the flows without knowing those of the other
+     * owners.
      *
-     * @param all whether all peers have sent all of their flows; until then, another peer may still report a flow that
-     *     this one does not
+     * @param all whether all peers have sent all of their flows. Until then, another peer may still report the flow
      */
     void drop(boolean all, long now) {
         if (!unreported || !all && now - unreportedSince < DROP_NANOS) {
@@ -235,7 +230,7 @@ final class ReplicatedFlows {
                             shadows.handOver(owner, peer, others.remove(peer));
                         }
                     },
-                    // a peer that reported an earlier connection of the same port was ignored
+                    // another peer's report of an earlier connection on this port may have been ignored
                     () -> owners.requestFromOthers(owner, flow));
             return other.isEmpty();
         };
@@ -249,17 +244,17 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Whether the owner has another flow table than its shadows belong to. True until all shadows that it does not
-     * report are claimed.
+     * Whether the owner's flow table was recreated since its shadows were stored. Stays true until the unreported
+     * shadows are claimed.
      */
     private boolean isOtherTable() {
         OptionalLong before = shadows.table(owner);
         return before.isPresent() && before.getAsLong() != table;
     }
 
-    /** @param late delay of the frame in milliseconds */
+    /** @param late the frame's transit delay, in milliseconds */
     void apply(List<Change> changes, long late, long now) {
-        long most = most();
+        long maxRemembered = maxRemembered();
         long[] fingerprints = flows.of(MappedList.of(changes, Change::flow));
         List<FlowRecord> open = new ArrayList<>();
         List<FlowRecord> both = new ArrayList<>();
@@ -270,7 +265,7 @@ final class ReplicatedFlows {
                 closed.add(change.flow());
                 continue;
             }
-            if (!remember(fingerprints[i], most)) {
+            if (!remember(fingerprints[i], maxRemembered)) {
                 counts.refused++;
                 continue;
             }
@@ -289,9 +284,9 @@ final class ReplicatedFlows {
         }
     }
 
-    /** @return whether there was room for it */
-    private boolean remember(long fingerprint, long most) {
-        if (flows.size() >= most && !flows.contains(fingerprint)) {
+    /** Adds a fingerprint, and returns false if the limit is reached. */
+    private boolean remember(long fingerprint, long maxRemembered) {
+        if (flows.size() >= maxRemembered && !flows.contains(fingerprint)) {
             overfull = true;
             return false;
         }
@@ -347,7 +342,7 @@ final class ReplicatedFlows {
         others.forEach((other, carried) -> shadows.handOver(owner, other, carried));
     }
 
-    /** @param both those of them that this node also carries */
+    /** @param both the open flows that this node also carries */
     private void put(List<FlowRecord> open, List<FlowRecord> both, long now) {
         Result result = shadows.put(owner, open);
         counts.refused += result.refused().size();
@@ -355,9 +350,9 @@ final class ReplicatedFlows {
         counts.unknown += result.unknown().size();
         result.refused().forEach(flow -> requests.refused(flows.of(flow), now));
         result.unknown().forEach(flow -> requests.unknown(flows.of(flow)));
-        // An owner that cannot learn of this node's flow never gives its own up, however often it is asked.
+        // If the owner cannot hold this node's flow, it never gives up its own, so asking again is useless.
         result.kept().stream()
-                .filter(flow -> owners.canTell(owner, flow))
+                .filter(flow -> owners.canHold(owner, flow))
                 .forEach(flow -> requests.contested(flows.of(flow), owners.ownBucket(flow), now));
         if (!both.isEmpty()) {
             Set<FlowRecord> still = new HashSet<>(result.kept());

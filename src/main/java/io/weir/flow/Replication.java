@@ -5,12 +5,12 @@ import java.time.Duration;
 import java.util.Set;
 
 /**
- * Input of flow replication: events of own flows, links and frames of peers, changes of membership. Called by any
- * thread; no method blocks unless it says so.
+ * The input of flow replication: events of this node's flows, links and frames of peers, and membership changes. Any
+ * thread may call it. Only {@link #frame} blocks.
  */
 public interface Replication extends FlowListener {
 
-    /** How long the flows of a peer that left on purpose stay reserved for it, before others claim them. */
+    /** How long the flows of a peer that shut down cleanly stay reserved for it, before other nodes claim them. */
     Duration ABSENCE = Duration.ofSeconds(30);
 
     /** A link to a peer is up. It replaces an earlier link to the same peer. */
@@ -22,7 +22,7 @@ public interface Replication extends FlowListener {
     /** The link to a peer is down; the peer may be alive. */
     void down(NodeId peer);
 
-    /** A peer left on purpose and may return. Its data path may keep forwarding. */
+    /** A peer shut down cleanly and may return. Its data path may keep forwarding. */
     void left(NodeId peer);
 
     /**

@@ -10,17 +10,17 @@ import java.util.TreeMap;
 /**
  * The status of flow replication.
  *
- * @param peers linked peers, and absent ones whose flows are still held here
- * @param inSync whether this node holds all flows of all linked peers
- * @param own flows that this node carries and replicates; zero without a peer
- * @param shadows flows of peers that this node holds
- * @param capacity the largest number of shadows
- * @param unprotected flows of this node that no living peer has acknowledged yet
- * @param lagMedian time from an event of the data path until a peer has applied it; zero without events in the last
+ * @param peers the linked peers, and absent peers that still have shadows here
+ * @param inSync whether this node has all flows of all linked peers
+ * @param own the number of flows that this node carries and replicates; zero without a peer
+ * @param shadows the number of peers' flows that are replicated here
+ * @param capacity the maximum number of shadows
+ * @param unprotected the number of this node's flows that no live peer has acknowledged yet
+ * @param lagMedian the median time from a data path event until a peer has applied it; zero without events in the last
  *     minute
- * @param lag99 the 99th percentile of the same
- * @param malformed refused frames
- * @param otherVersion frames of nodes of another version, which were dropped
+ * @param lag99 the 99th percentile of that time
+ * @param malformed the number of malformed frames
+ * @param otherVersion the number of frames that were dropped because of an unknown version
  */
 public record ReplicationStatus(
         Map<NodeId, Peer> peers,
@@ -34,27 +34,29 @@ public record ReplicationStatus(
         long malformed,
         long otherVersion) {
 
-    /** A node without peers. */
+    /** The status of a node without peers. */
     public static final ReplicationStatus NONE = unshared(0);
 
-    /** A node that neither replicates its flows nor holds those of others. */
+    /** The status of a node that does not replicate flows in either direction. */
     public static ReplicationStatus unshared(long carried) {
         return new ReplicationStatus(Map.of(), true, 0, 0, 0, carried, Duration.ZERO, Duration.ZERO, 0, 0);
     }
 
     /**
-     * @param linked whether its link is up
-     * @param told whether all flows of this node were sent to it
-     * @param inSync whether this node holds all of its flows
-     * @param shadows flows of it that this node holds
-     * @param underwayBytes bytes sent to it and not yet acknowledged
-     * @param sentBytes bytes sent since the link came up
-     * @param receivedBytes bytes received since this node started
-     * @param restarts number of restarted streams, in both directions
-     * @param repairs number of times it sent some of its flows again
-     * @param refused its flows for which there was no room
-     * @param kept its flows that this node also carries and kept
-     * @param unknown its flows whose target is not configured here
+     * The replication status of one peer.
+     *
+     * @param linked whether the link to the peer is up
+     * @param told whether all flows of this node have been sent to the peer
+     * @param inSync whether this node has all of the peer's flows
+     * @param shadows the number of the peer's flows that are replicated here
+     * @param underwayBytes the bytes sent to the peer and not yet acknowledged
+     * @param sentBytes the bytes sent since the link came up
+     * @param receivedBytes the bytes received since this node started
+     * @param restarts the number of restarted streams, in both directions
+     * @param repairs how often the peer has resent some of its flows
+     * @param refused the number of the peer's flows that did not fit into the shadow table
+     * @param kept the number of the peer's flows that this node also carried and kept
+     * @param unknown the number of the peer's flows whose target is not configured here
      */
     public record Peer(
             boolean linked,

@@ -27,13 +27,13 @@ public final class ReplicationThread implements Replication, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicationThread.class);
 
-    /** One second at 16,000 new connections with four events each, 10 MB. */
+    /** One second of events at 16,000 new connections a second with four events each, about 10 MB. */
     private static final int EVENTS = 65_536;
 
     private static final int FRAMES = 64;
 
-    /** Frames handled before own events get their turn, so that neither delays the other. */
-    private static final int FRAMES_A_TURN = 2;
+    /** The number of frames handled between two batches of events, so that neither delays the other. */
+    private static final int FRAMES_PER_ITERATION = 2;
 
     private static final long PUBLISH_NANOS = 200_000_000L;
     private static final long WARNING_NANOS = 10_000_000_000L;
@@ -62,21 +62,21 @@ public final class ReplicationThread implements Replication, AutoCloseable {
         this.thread = Thread.ofPlatform().daemon().name("weir-replication").unstarted(this::run);
     }
 
-    /** @param digests interval between two digests to a peer, {@code :push-pull-interval-ms} */
+    /** @param digests the interval between two digests to a peer: {@code :push-pull-interval-ms} */
     public static ReplicationThread start(NodeId self, OwnFlows own, Shadows shadows, Duration digests) {
         ReplicationThread replication = new ReplicationThread(self, own, shadows, digests);
         replication.thread.start();
         return replication;
     }
 
-    /** The status of at most 200 ms ago. */
+    /** The status, at most 200 ms old. */
     public ReplicationStatus status() {
         return status;
     }
 
     /**
-     * A number that rises while peers send all of their flows, as they do to a node that joins, or tell that they
-     * will. Changes and digests of a peer that has sent all do not count.
+     * A counter that rises while peers send their initial sync, or announce that they will. Later changes and digests
+     * do not count.
      */
     public long progress() {
         return progress;
@@ -130,15 +130,16 @@ public final class ReplicationThread implements Replication, AutoCloseable {
         enqueue(now -> exchange.addresses(current, now));
     }
 
-    /** The configuration has changed: flows whose target was not known may be asked for again. */
+    /** Reports a configuration change, so that flows with unknown targets are requested again. */
     public void configured() {
         enqueue(_ -> exchange.configured());
     }
 
     /**
-     * Compares digests with all peers now instead of at the next interval. {@link #status} shows the result.
+     * Compares digests with all peers now. {@link #status} shows the result.
      *
-     * @return completes when the comparison has started: from then on a peer counts as in sync only after its answer
+     * @return a future that completes when the comparison has started. From then on, a peer is in sync only after its
+     *     answer
      */
     public CompletableFuture<Void> compareNow() {
         CompletableFuture<Void> begun = new CompletableFuture<>();
@@ -150,7 +151,7 @@ public final class ReplicationThread implements Replication, AutoCloseable {
         return begun;
     }
 
-    /** See {@link FlowExchange#incomplete}; as old as the status. */
+    /** See {@link FlowExchange#incomplete}. Updated together with the status. */
     public Set<NodeId> incomplete() {
         return incomplete;
     }
@@ -189,8 +190,8 @@ public final class ReplicationThread implements Replication, AutoCloseable {
     private void run() {
         while (!closed) {
             try {
-                turn();
-                rest();
+                runOnce();
+                awaitWork();
             } catch (RuntimeException failed) {
                 recover(failed);
             }
@@ -198,7 +199,7 @@ public final class ReplicationThread implements Replication, AutoCloseable {
         exchange.close();
     }
 
-    private void turn() {
+    private void runOnce() {
         boolean changed = false;
         for (LongConsumer next = commands.poll(); next != null; next = commands.poll()) {
             next.accept(System.nanoTime());
@@ -211,7 +212,7 @@ public final class ReplicationThread implements Replication, AutoCloseable {
             overflowed = false;
             exchange.lost(System.nanoTime());
         }
-        for (int i = 0; i < FRAMES_A_TURN; i++) {
+        for (int i = 0; i < FRAMES_PER_ITERATION; i++) {
             Arrival arrival = frames.poll();
             if (arrival != null) {
                 exchange.frame(arrival.peer(), arrival.frame(), System.nanoTime());
@@ -227,7 +228,7 @@ public final class ReplicationThread implements Replication, AutoCloseable {
         }
     }
 
-    private void rest() {
+    private void awaitWork() {
         waiting = true;
         if (!closed && commands.isEmpty() && events.isEmpty() && frames.isEmpty()) {
             long now = System.nanoTime();
@@ -236,7 +237,7 @@ public final class ReplicationThread implements Replication, AutoCloseable {
         waiting = false;
     }
 
-    /** What the peers know may be wrong after an unexpected error, so all flows are sent again. */
+    /** After an unexpected error, the peers' copies may be wrong, so all flows are sent again. */
     private void recover(RuntimeException failed) {
         long now = System.nanoTime();
         if (now - lastWarning >= WARNING_NANOS) {

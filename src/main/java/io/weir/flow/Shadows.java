@@ -7,19 +7,18 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Port: the flows of peers that this node's kernel holds ready. Each shadow has one owner and no timeout: it stays until
- * it is removed, promoted by a packet, or claimed. Shadows outlive the process. Called by one thread.
+ * The shadows in this node's kernel: replicated flows of peers. Each shadow has one owner and no timeout. It stays
+ * until it is removed, promoted by a packet, or claimed. Shadows outlive the process. Called by one thread.
  */
 public interface Shadows {
 
     /**
-     * Puts flows of a peer. Two flows with the same client port and different targets or splices are different connections; the
-     * one that was confirmed later wins.
+     * Stores flows of a peer as shadows. Two flows with the same addresses and ports but different targets or splices
+     * are different connections, and the one that was confirmed later wins.
      *
-     * <p>An existing shadow is replaced, even if another peer owns it, unless it is such a later connection. A flow
-     * that this node carries itself is kept if it is such a later connection or had a more recent packet: when its idle
-     * time is less than the record's, or less than two seconds. Otherwise this node gives it up, and it becomes the
-     * peer's shadow.
+     * <p>Otherwise an existing shadow is replaced, even if another peer owns it. A flow that this node carries itself
+     * is kept if its idle time is less than the record's, or less than two seconds. If not, this node gives it up, and
+     * it becomes the peer's shadow.
      */
     Result put(NodeId owner, List<FlowRecord> flows);
 
@@ -33,10 +32,10 @@ public interface Shadows {
     void handOver(NodeId from, NodeId to, List<FlowRecord> flows);
 
     /**
-     * Removes the shadows of this owner that match. Walks over all shadows; {@code gone} may {@link #handOver} those
-     * that it has seen.
+     * Removes this owner's shadows that match. Walks over all shadows. The predicate may call {@link #handOver} for
+     * shadows that it has seen.
      *
-     * @return number of removed shadows
+     * @return the number of removed shadows
      */
     long removeIf(NodeId owner, Predicate<FlowRecord> gone);
 
@@ -55,16 +54,16 @@ public interface Shadows {
      */
     long forget(NodeId owner);
 
-    /** All owners of shadows, including those that an earlier process put. */
+    /** All owners of shadows, including shadows stored by an earlier process. */
     Set<NodeId> owners();
 
     /**
-     * The owner's flow table that its shadows belong to, as last set by {@link #noteTable}, possibly in an earlier
-     * process. See {@link OwnFlows#table}. Empty if it was never set.
+     * The {@link OwnFlows#table} id that the owner's shadows belong to, as last set by {@link #noteTable}, possibly in
+     * an earlier process. Empty if it was never set.
      */
     OptionalLong table(NodeId owner);
 
-    /** Must be called before the owner's first shadow is put. */
+    /** Records the owner's table id. Must be called before the owner's first shadow is stored. */
     void noteTable(NodeId owner, long table);
 
     /** Number of this owner's shadows. */
@@ -73,16 +72,16 @@ public interface Shadows {
     /** Number of all shadows. */
     long size();
 
-    /** The largest number of shadows. */
+    /** The maximum number of shadows. */
     long capacity();
 
     /**
      * The result of {@link #put}.
      *
-     * @param stored number of flows that are the peer's shadows now, including those that this node gave up
-     * @param kept flows that stay this node's own
-     * @param refused flows for which there was no room
-     * @param unknown stored flows whose target or proxy is not configured here
+     * @param stored the number of flows that are now the peer's shadows, including those that this node gave up
+     * @param kept the flows that this node keeps as its own
+     * @param refused the flows that did not fit into the table
+     * @param unknown the stored flows whose target or proxy is not configured here
      */
     record Result(int stored, List<FlowRecord> kept, List<FlowRecord> refused, List<FlowRecord> unknown) {
 

@@ -4,13 +4,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One walk over this node's flow table that sends the flows to every peer that needed some when it began. The slowest
- * peer sets its pace; a peer that accepts nothing for five seconds is left out. Each walk also corrects {@link
- * OwnFlowIndex}.
+ * One walk over this node's flow table, which sends the flows to every peer that needed some when it began. The slowest
+ * peer sets the pace; a peer that accepts nothing for five seconds is dropped from the walk. Each walk also corrects
+ * the {@link OwnFlowIndex}.
  */
 final class TableSync implements AutoCloseable {
 
-    private static final long PATIENCE_NANOS = 5_000_000_000L;
+    private static final long STALL_TIMEOUT_NANOS = 5_000_000_000L;
 
     private final OwnFlows.Walk walk;
     private final OwnFlowIndex carried;
@@ -35,7 +35,7 @@ final class TableSync implements AutoCloseable {
     boolean step(long now) {
         peers.removeIf(peer -> !peer.isSyncing());
         if (!peers.stream().allMatch(OutgoingStream::hasRoom)) {
-            if (now - lastSlice >= PATIENCE_NANOS) {
+            if (now - lastSlice >= STALL_TIMEOUT_NANOS) {
                 peers.stream().filter(peer -> !peer.hasRoom()).forEach(peer -> peer.restart(now));
             }
             return true;
@@ -59,8 +59,8 @@ final class TableSync implements AutoCloseable {
         return more;
     }
 
-    /** Whether the walk sends to nobody, and only corrects the index. */
-    boolean isUnheard() {
+    /** Whether the walk only corrects the index. */
+    boolean hasNoPeers() {
         return peers.isEmpty();
     }
 

@@ -19,8 +19,8 @@ import java.util.Set;
 final class VipMoves {
 
     /**
-     * The neighbours must have learnt of the move. And a former owner gives a flow up only if it has been idle for two seconds, see
-     * {@link ReplicatedFlows}.
+     * Gives the neighbours time to learn of the move. Also, a former owner gives up a flow only after two idle seconds;
+     * see {@link ReplicatedFlows}.
      */
     static final Duration DELAY = Duration.ofSeconds(3);
 
@@ -36,7 +36,7 @@ final class VipMoves {
         this.shadows = shadows;
     }
 
-    /** @param current all addresses of this host that could be VIPs. The first call is no move */
+    /** @param current all addresses of this host that could be VIPs. The first call does not count as a move */
     void update(Set<IpAddress> current, long now) {
         Set<IpAddress> before = addresses.orElse(current);
         addresses = Optional.of(current);
@@ -64,7 +64,7 @@ final class VipMoves {
         }
     }
 
-    /** A closed connection ends on its owner, so that only one node logs it. */
+    /** Closed connections are left to their owner, so that only one node logs them. */
     private boolean hasMovedHere(FlowRecord flow) {
         return flow.protocol() == Protocol.TCP
                 && flow.closeFlags().isOpen()

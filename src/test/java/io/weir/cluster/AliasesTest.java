@@ -18,7 +18,7 @@ class AliasesTest {
     private final Aliases aliases = new Aliases(SELF, members::contains);
 
     @Test
-    void a_vip_leads_to_the_member_that_answered_there_as_long_as_it_is_one() {
+    void a_vip_resolves_to_the_node_that_answered_while_that_node_is_a_member() {
         assertThat(aliases.leadsToMember(VIP, 0)).isFalse();
         aliases.answered(VIP, OWN, 0);
         assertThat(aliases.resolve(VIP, 1)).isEqualTo(OWN);
@@ -30,14 +30,14 @@ class AliasesTest {
     }
 
     @Test
-    void a_vip_of_this_node_leads_to_itself() {
+    void a_vip_on_this_node_resolves_to_this_node() {
         aliases.answered(VIP, SELF, 0);
         assertThat(aliases.resolve(VIP, 1)).isEqualTo(SELF);
         assertThat(aliases.leadsToMember(VIP, 1)).isTrue();
     }
 
     @Test
-    void a_vip_is_asked_again_after_a_while_because_it_moves() {
+    void an_alias_expires_because_a_vip_can_move() {
         aliases.answered(VIP, OWN, 0);
         assertThat(aliases.resolve(VIP, Aliases.VALID_NANOS - 1)).isEqualTo(OWN);
         assertThat(aliases.resolve(VIP, Aliases.VALID_NANOS)).isEqualTo(VIP);

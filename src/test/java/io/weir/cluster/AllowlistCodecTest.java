@@ -52,7 +52,7 @@ class AllowlistCodecTest {
         return of("fdetector.PingData", new Class<?>[] {Member.class, Member.class, Member.class}, ONE, TWO, ONE);
     }
 
-    private static Object aliveOrNot(MemberStatus status, int incarnation) {
+    private static Object memberRecord(MemberStatus status, int incarnation) {
         return of(
                 "membership.MembershipRecord",
                 new Class<?>[] {Member.class, MemberStatus.class, int.class},
@@ -90,9 +90,9 @@ class AllowlistCodecTest {
                                 "membership.SyncData",
                                 new Class<?>[] {Collection.class},
                                 List.of(
-                                        aliveOrNot(MemberStatus.SUSPECT, 1 << 30),
-                                        aliveOrNot(MemberStatus.LEAVING, 0)))),
-                gossip(message("sc/membership/gossip", aliveOrNot(MemberStatus.ALIVE, 3))),
+                                        memberRecord(MemberStatus.SUSPECT, 1 << 30),
+                                        memberRecord(MemberStatus.LEAVING, 0)))),
+                gossip(message("sc/membership/gossip", memberRecord(MemberStatus.ALIVE, 3))),
                 gossip(message(MessageAllowlist.GOSSIP, new byte[] {1, 2, 3})),
                 message("sc/metadata/req", of("metadata.GetMetadataRequest", member, ONE)),
                 message(
@@ -106,7 +106,7 @@ class AllowlistCodecTest {
 
     @ParameterizedTest
     @MethodSource("messages")
-    void what_nodes_say_arrives_as_it_was_said(Message message) {
+    void every_message_type_survives_a_round_trip(Message message) {
         byte[] bytes = codec.bytes(message);
         Message arrived = codec.message(bytes);
         assertThat(arrived.qualifier()).isEqualTo(message.qualifier());
@@ -117,12 +117,12 @@ class AllowlistCodecTest {
     }
 
     @Test
-    void how_members_are_seen_is_told_when_it_is_said() {
-        codec.bytes(gossip(message("sc/membership/gossip", aliveOrNot(MemberStatus.SUSPECT, 3))));
+    void writing_a_member_record_reports_the_members_state() {
+        codec.bytes(gossip(message("sc/membership/gossip", memberRecord(MemberStatus.SUSPECT, 3))));
         assertThat(sightings).containsExactly(new Sighting(TWO, MemberStatus.SUSPECT, 3));
     }
 
-    /** Code that Java deserialization would have run. */
+    /** Has code that Java deserialization would run. */
     static final class Intruder implements Serializable {
         private static final long serialVersionUID = 1;
         private static boolean ran;
@@ -157,9 +157,9 @@ class AllowlistCodecTest {
     }
 
     @Test
-    void a_message_that_carries_something_else_than_it_says_is_refused() {
+    void a_message_whose_content_does_not_match_its_qualifier_is_refused() {
         for (Message wrong : List.of(
-                message("sc/fdetector/ping", aliveOrNot(MemberStatus.ALIVE, 0)),
+                message("sc/fdetector/ping", memberRecord(MemberStatus.ALIVE, 0)),
                 message("sc/membership/sync", new byte[0]),
                 message("unheard/of", new byte[0]),
                 gossip(message("sc/membership/gossip", "a text")),
@@ -180,7 +180,7 @@ class AllowlistCodecTest {
 
     @ParameterizedTest
     @MethodSource("messages")
-    void a_message_that_is_cut_off_or_goes_on_is_refused(Message message) {
+    void a_truncated_message_or_one_with_trailing_bytes_is_refused(Message message) {
         byte[] bytes = codec.bytes(message);
         for (int length = 0; length < bytes.length; length++) {
             byte[] cut = Arrays.copyOf(bytes, length);
@@ -190,9 +190,11 @@ class AllowlistCodecTest {
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
-    /** A false count must not allocate more than the message's length, and a damaged message causes a refusal only. */
+    /**
+     * A false count must not allocate more than the message's length, and a damaged message must only cause a refusal.
+     */
     @Test
-    void whatever_is_changed_in_a_message_it_is_read_or_refused() {
+    void a_randomly_damaged_message_is_either_parsed_or_refused() {
         List<byte[]> good = messages().map(codec::bytes).toList();
         Seed.times(20_000, random -> {
             byte[] bytes = changed(good.get(random.nextInt(good.size())).clone(), random);

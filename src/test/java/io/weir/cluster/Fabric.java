@@ -24,8 +24,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Nodes with their own loopback addresses, connected by wires that can be cut. Node 1 is called {@code lb-1}, and so
- * on; each has all others as seeds.
+ * A test cluster on loopback addresses, connected by {@link Wires} that can be cut. Node 1 is called {@code lb-1}, and
+ * so on. Each node has all others as seeds.
  */
 public final class Fabric implements AutoCloseable {
 
@@ -39,7 +39,7 @@ public final class Fabric implements AutoCloseable {
 
     private static final int PORT = 7946;
 
-    /** Tests that run at the same time use other networks. */
+    /** A random network, so that concurrent tests do not collide. */
     private final String net = "127." + ThreadLocalRandom.current().nextInt(1, 250) + "."
             + ThreadLocalRandom.current().nextInt(250) + ".";
 
@@ -47,7 +47,7 @@ public final class Fabric implements AutoCloseable {
     private final Wires wires = new Wires();
     private final Map<Integer, Membership> nodes = new LinkedHashMap<>();
 
-    /** The address that {@link #layVip} has made; all nodes have it as a seed, too. */
+    /** The address that {@link #layVip} has added. All nodes have it as an extra seed. */
     private Optional<Seed> vip = Optional.empty();
 
     public Fabric(int size) throws IOException {
@@ -97,7 +97,7 @@ public final class Fabric implements AutoCloseable {
         return membership;
     }
 
-    /** Links of a later node that uses another node's name and is not a member. */
+    /** Opens the links of a newer node that uses another node's name and is not a member. */
     Links strange(int node, NodeId name) throws IOException {
         Identity identity = new Identity(
                 name, new UUID(Long.MAX_VALUE, 0), new PeerAddress(net + (100 + node), PORT), Duration.ZERO);
@@ -109,7 +109,7 @@ public final class Fabric implements AutoCloseable {
         return Optional.ofNullable(nodes.get(node)).orElseThrow();
     }
 
-    /** Whether each node has exactly these members. */
+    /** Whether each of these nodes sees exactly these nodes as members. */
     public boolean agree(int... members) {
         List<NodeId> names =
                 IntStream.of(members).mapToObj(Fabric::name).sorted().toList();
@@ -117,12 +117,12 @@ public final class Fabric implements AutoCloseable {
                 .allMatch(member -> List.copyOf(node(member).present()).equals(names));
     }
 
-    /** As {@code kill -9} does. */
+    /** Stops a node abruptly, like {@code kill -9}. */
     public void kill(int node) {
         kill(node(node));
     }
 
-    /** Its leave message reaches no node. */
+    /** Disconnects first, so that the leave message reaches no peer. */
     private static void kill(Membership node) {
         node.disconnect();
         Thread.ofVirtual().start(node::close);
@@ -139,7 +139,7 @@ public final class Fabric implements AutoCloseable {
         wires.cut(net + other, net + one);
     }
 
-    /** Makes another address that leads to a node and is a seed of all nodes that are started afterwards. */
+    /** Adds an alias address for a node. It is a seed of all nodes that start afterwards. */
     void layVip(int node) throws IOException {
         vip = Optional.of(new Seed(net + 200, PORT));
         wires.lay(net + 200, net + node, PORT);
@@ -150,7 +150,7 @@ public final class Fabric implements AutoCloseable {
         return wires.connections();
     }
 
-    /** New connections to the first node's address reach the other one. */
+    /** Redirects new connections to the first node's address to the second node. */
     void redirect(int one, int other) {
         wires.redirect(net + (100 + one), net + other);
     }

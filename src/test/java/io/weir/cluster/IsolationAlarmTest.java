@@ -13,7 +13,7 @@ class IsolationAlarmTest {
     private final IsolationAlarm alarm = new IsolationAlarm(Duration.ofNanos(100), START);
 
     @Test
-    void a_node_that_finds_nobody_says_so_once_when_that_has_lasted_and_when_it_is_over() {
+    void the_alarm_is_raised_once_after_the_delay_and_cleared_when_a_peer_is_found() {
         assertThat(alarm.update(true, START + 99)).isEqualTo(Change.NONE);
         assertThat(alarm.isRaised()).isFalse();
         assertThat(alarm.update(true, START + 100)).isEqualTo(Change.ALONE);
@@ -25,7 +25,7 @@ class IsolationAlarmTest {
     }
 
     @Test
-    void it_says_so_again_when_it_has_lost_those_it_found_for_as_long() {
+    void the_alarm_is_raised_again_after_the_same_delay_when_all_peers_are_lost() {
         alarm.update(true, START + 100);
         alarm.update(false, START + 500);
         assertThat(alarm.update(true, START + 600)).isEqualTo(Change.NONE);
@@ -34,7 +34,7 @@ class IsolationAlarmTest {
     }
 
     @Test
-    void a_node_that_finds_somebody_in_time_says_nothing() {
+    void no_alarm_is_raised_if_a_peer_is_found_in_time() {
         assertThat(alarm.update(true, START + 50)).isEqualTo(Change.NONE);
         assertThat(alarm.update(false, START + 500)).isEqualTo(Change.NONE);
     }

@@ -60,7 +60,7 @@ class MembershipTest {
     }
 
     @Test
-    void a_node_that_is_started_again_within_moments_is_missed_by_nobody() throws IOException {
+    void a_node_that_restarts_quickly_is_not_declared_dead() throws IOException {
         try (Fabric fabric = new Fabric(2)) {
             fabric.start(1);
             fabric.start(2);
@@ -77,7 +77,7 @@ class MembershipTest {
     }
 
     @Test
-    void a_node_of_another_name_at_the_address_of_one_that_was_killed_is_a_peer_like_any() throws IOException {
+    void a_new_node_at_the_address_of_a_killed_node_becomes_a_member() throws IOException {
         try (Fabric fabric = new Fabric(2)) {
             fabric.start(1);
             fabric.start(2);
@@ -99,7 +99,7 @@ class MembershipTest {
     }
 
     @Test
-    void what_is_for_one_member_never_reaches_another_that_answers_instead() throws IOException {
+    void frames_for_one_member_never_reach_another_node_that_answers_at_its_address() throws IOException {
         try (Fabric fabric = new Fabric(3)) {
             Set<String> heard = ConcurrentHashMap.newKeySet();
             for (int i = 1; i <= 3; i++) {
@@ -119,9 +119,9 @@ class MembershipTest {
         }
     }
 
-    /** A second connection to the node would end the first, again and again. */
+    /** A second connection to the node would close the first, over and over. */
     @Test
-    void a_seed_that_is_another_address_of_a_member_costs_no_connections_once_all_have_joined() throws IOException {
+    void a_seed_that_is_an_alias_of_a_member_causes_no_connections_after_joining() throws IOException {
         try (Fabric fabric = new Fabric(3)) {
             fabric.layVip(2);
             fabric.start(1);
@@ -141,7 +141,7 @@ class MembershipTest {
     }
 
     @Test
-    void parts_of_a_cluster_that_took_each_other_for_dead_find_each_other_again() throws IOException {
+    void a_partitioned_cluster_reunites_after_the_parts_declared_each_other_dead() throws IOException {
         try (Fabric fabric = new Fabric(3)) {
             for (int i = 1; i <= 3; i++) {
                 fabric.start(i);
@@ -171,7 +171,7 @@ class MembershipTest {
     }
 
     @Test
-    void a_node_none_of_whose_seeds_answers_names_them_until_one_does() throws IOException {
+    void an_isolated_node_lists_its_unanswered_seeds_until_one_answers() throws IOException {
         try (Fabric fabric = new Fabric(2)) {
             Membership first = fabric.start(1);
             Await.until("it says that it is alone", () -> first.alone().isPresent());
@@ -184,13 +184,13 @@ class MembershipTest {
     }
 
     @Test
-    void of_two_nodes_of_one_name_the_later_one_stays_out() throws IOException {
+    void only_one_of_two_nodes_with_the_same_name_stays_in_the_cluster() throws IOException {
         try (Fabric fabric = new Fabric(3)) {
             fabric.start(1);
             fabric.start(2);
             Await.until("both have joined", () -> fabric.agree(1, 2));
             Membership later = fabric.start(3, Fabric.name(1), Fabric.KEYS, Fabric.QUICK);
-            // Starts within seconds of each other are told apart by their ids: either may be the one.
+            // Nodes that start within seconds are ranked by boot id, so either may be excluded.
             Await.until(
                     "one of them stays out",
                     () -> later.olderNamesake().isPresent()
@@ -201,7 +201,7 @@ class MembershipTest {
     }
 
     @Test
-    void what_another_node_of_a_members_name_sends_is_not_taken_for_that_ones_word() throws IOException {
+    void facts_from_a_second_node_with_a_members_name_are_dropped() throws IOException {
         try (Fabric fabric = new Fabric(3)) {
             Set<Byte> heard = ConcurrentHashMap.newKeySet();
             fabric.start(1);
@@ -226,7 +226,7 @@ class MembershipTest {
     }
 
     @Test
-    void what_is_gossiped_reaches_everybody_once_or_more_and_facts_reach_whom_they_are_for() throws IOException {
+    void gossip_reaches_all_nodes_and_facts_reach_only_their_addressee() throws IOException {
         try (Fabric fabric = new Fabric(3)) {
             Set<String> heard = ConcurrentHashMap.newKeySet();
             for (int i = 1; i <= 3; i++) {

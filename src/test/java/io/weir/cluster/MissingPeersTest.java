@@ -25,30 +25,30 @@ class MissingPeersTest {
     }
 
     @Test
-    void seeds_that_are_no_members_are_asked_for_ever() {
+    void seeds_that_are_not_members_are_retried_indefinitely() {
         assertThat(asked(Set.of(address(2)))).containsExactly(address(3));
     }
 
     @Test
-    void a_peer_that_was_met_once_is_asked_like_a_seed() {
+    void a_former_peer_is_retried_like_a_seed() {
         missing.met(address(9));
         assertThat(asked(Set.of())).containsExactlyInAnyOrder(address(2), address(3), address(9));
     }
 
     @Test
-    void other_seeds_are_asked_instead_of_those_before_and_this_node_never_is() {
+    void new_seeds_replace_the_old_ones_and_exclude_this_node() {
         missing.seeds(List.of(address(1), address(3), address(4)));
         assertThat(asked(Set.of())).containsExactlyInAnyOrder(address(3), address(4));
     }
 
     @Test
-    void nobody_is_asked_when_all_are_there_and_never_this_node_itself() {
+    void no_address_is_tried_when_all_peers_are_present() {
         missing.met(address(1));
         assertThat(asked(Set.of(address(2), address(3)))).isEmpty();
     }
 
     @Test
-    void the_last_ones_met_are_remembered() {
+    void only_the_most_recent_256_peers_are_remembered() {
         for (int i = 0; i < 1000; i++) {
             missing.met(new PeerAddress("192.0.2.9", 1 + i));
         }

@@ -16,7 +16,7 @@ class NodeIdFileTest {
     Path folder;
 
     @Test
-    void a_name_is_made_up_once_and_kept() throws IOException {
+    void a_node_id_is_generated_once_and_then_reused() throws IOException {
         Path file = folder.resolve("not/there/yet/node-id");
         NodeId first = NodeIdFile.of(file);
         assertThat(NodeIdFile.of(file)).isEqualTo(first);
@@ -27,7 +27,7 @@ class NodeIdFileTest {
     }
 
     @Test
-    void a_file_that_holds_no_name_is_refused_and_stays() throws IOException {
+    void a_file_with_an_invalid_id_is_refused_and_left_unchanged() throws IOException {
         Path file = Files.writeString(folder.resolve("node-id"), "not a name\n");
         assertThatThrownBy(() -> NodeIdFile.of(file))
                 .isInstanceOf(IllegalStateException.class)
@@ -36,7 +36,7 @@ class NodeIdFileTest {
     }
 
     @Test
-    void where_nothing_can_be_written_it_says_what_to_do() throws IOException {
+    void an_unwritable_path_gives_an_error_with_advice() throws IOException {
         Path file = Files.writeString(folder.resolve("file"), "").resolve("node-id");
         assertThatThrownBy(() -> NodeIdFile.of(file)).hasMessageContainingAll(file.toString(), "write a :node-id");
     }

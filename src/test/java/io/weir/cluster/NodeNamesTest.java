@@ -38,7 +38,7 @@ class NodeNamesTest {
     }
 
     @Test
-    void the_id_stands_beside_a_name_only_while_another_listed_node_has_that_name() {
+    void the_id_is_appended_only_while_another_listed_node_has_the_same_name() {
         meet(ONE, "left");
         meet(TWO, "right");
         assertThat(names.of(ONE, List.of(ONE, TWO))).isEqualTo("left");
@@ -51,7 +51,7 @@ class NodeNamesTest {
     }
 
     @Test
-    void a_name_that_could_forge_a_line_of_the_log_is_not_taken() {
+    void a_host_name_with_a_newline_is_ignored() {
         meet(ONE, "left\nright");
         assertThat(names.of(ONE, List.of(ONE))).isEqualTo(ONE.name());
     }
@@ -65,7 +65,7 @@ class NodeNamesTest {
 
     @Test
     @Tag("cluster")
-    void peers_learn_each_others_host_names_and_keep_that_of_a_dead_one() throws IOException {
+    void peers_learn_each_others_host_names_and_remember_those_of_dead_nodes() throws IOException {
         try (Fabric fabric = new Fabric(2)) {
             Membership named = fabric.start(1, "left");
             Membership plain = fabric.start(2);

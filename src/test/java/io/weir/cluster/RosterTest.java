@@ -41,7 +41,7 @@ class RosterTest {
     }
 
     @Test
-    void a_node_that_does_not_answer_is_suspected_until_it_contradicts() {
+    void a_silent_node_is_suspected_until_it_refutes_the_suspicion() {
         peers.added(LB2, BOOT, HERE, 0);
         assertThat(peers.suspect(BOOT, 0, 0)).containsExactly(new Suspected(LB2));
         assertThat(peers.alive(BOOT, 0, 0)).as("said before").isEmpty();
@@ -51,7 +51,7 @@ class RosterTest {
     }
 
     @Test
-    void at_a_members_address_only_that_member_answers_or_a_node_that_has_the_address_now() {
+    void a_members_address_accepts_only_that_member_or_a_node_that_advertises_it() {
         NodeId lb3 = new NodeId("lb-3");
         PeerAddress elsewhere = new PeerAddress("192.0.2.9", 7946);
         peers.added(LB2, BOOT, HERE, 0);
@@ -64,7 +64,7 @@ class RosterTest {
     }
 
     @Test
-    void at_an_address_of_no_member_any_node_may_answer_and_a_member_needs_no_second_connection() {
+    void any_node_may_answer_at_an_alias_but_a_member_needs_no_second_connection() {
         PeerAddress vip = new PeerAddress("vip.example", 7946);
         assertThat(peers.judge(vip, LB2, HERE)).isEqualTo(Answer.WANTED);
         peers.added(LB2, BOOT, HERE, 0);
@@ -83,7 +83,7 @@ class RosterTest {
     }
 
     @Test
-    void a_node_that_said_goodbye_has_left_and_does_not_die_after_that() {
+    void a_node_that_left_cleanly_is_not_declared_dead_later() {
         peers.added(LB2, BOOT, HERE, 0);
         assertThat(peers.leaves(BOOT, 0)).containsExactly(new Left(LB2));
         assertThat(peers.removed(BOOT, 0)).isEmpty();
@@ -91,30 +91,30 @@ class RosterTest {
     }
 
     @Test
-    void a_later_start_at_the_same_address_takes_over_at_once_and_the_end_of_the_earlier_one_is_no_death() {
+    void a_restart_at_the_same_address_replaces_the_old_process_without_a_death() {
         peers.added(LB2, BOOT, HERE, 0);
         assertThat(peers.added(LB2, LATER, HERE, 0)).containsExactly(new Restarted(LB2, LATER, HERE));
         assertThat(peers.removed(BOOT, 0)).isEmpty();
         assertThat(state()).isEqualTo(State.ALIVE);
     }
 
-    /** The failure detector hears from the later start that the earlier one is gone, before it hears who it is. */
+    /** The failure detector learns from the new process that the old one is gone, before the new one has joined. */
     @Test
-    void a_start_that_was_followed_at_its_address_does_not_die_unless_the_later_one_does_not_come() {
+    void a_restarted_node_is_declared_dead_only_if_its_new_process_does_not_join_in_time() {
         peers.added(LB2, BOOT, HERE, 0);
         peers.met(LB2, LATER, HERE);
         assertThat(peers.removed(BOOT, 0)).isEmpty();
-        assertThat(peers.expire(Roster.PATIENCE_NANOS)).isEmpty();
+        assertThat(peers.expire(Roster.REJOIN_TIMEOUT_NANOS)).isEmpty();
         assertThat(peers.added(LB2, LATER, HERE, 0)).containsExactly(new Restarted(LB2, LATER, HERE));
-        assertThat(peers.expire(10 * Roster.PATIENCE_NANOS)).isEmpty();
+        assertThat(peers.expire(10 * Roster.REJOIN_TIMEOUT_NANOS)).isEmpty();
 
         peers.met(LB2, new UUID(0, 3), HERE);
         peers.removed(LATER, 0);
-        assertThat(peers.expire(Roster.PATIENCE_NANOS + 1)).containsExactly(new Died(LB2, LATER, HERE));
+        assertThat(peers.expire(Roster.REJOIN_TIMEOUT_NANOS + 1)).containsExactly(new Died(LB2, LATER, HERE));
     }
 
     @Test
-    void a_name_stays_with_who_lives_and_goes_to_the_next_when_he_is_dead() {
+    void a_name_passes_to_a_waiting_node_only_when_its_holder_dies() {
         peers.added(LB2, BOOT, HERE, 0);
         assertThat(peers.added(LB2, LATER, THERE, 0)).containsExactly(new NameTaken(LB2, THERE));
         assertThat(peers.address(LB2)).contains(HERE);
@@ -123,7 +123,7 @@ class RosterTest {
     }
 
     @Test
-    void a_name_is_taken_as_long_as_its_node_lives_but_not_for_a_later_start_at_its_address() {
+    void a_name_is_taken_while_its_holder_lives_except_for_a_restart_at_the_same_address() {
         peers.added(LB2, BOOT, HERE, 0);
         assertThat(peers.isTaken(LB2, LATER, THERE)).isTrue();
         assertThat(peers.isTaken(LB2, LATER, HERE)).isFalse();
@@ -133,7 +133,7 @@ class RosterTest {
     }
 
     @Test
-    void who_waits_for_a_name_and_is_gone_first_never_gets_it() {
+    void a_waiting_node_that_dies_first_never_gets_the_name() {
         peers.added(LB2, BOOT, HERE, 0);
         peers.added(LB2, LATER, THERE, 0);
         assertThat(peers.removed(LATER, 0)).isEmpty();
@@ -141,13 +141,13 @@ class RosterTest {
     }
 
     @Test
-    void this_node_is_no_peer_of_itself() {
+    void this_node_is_not_its_own_peer() {
         assertThat(peers.added(LB1, LATER, THERE, 0)).isEmpty();
         assertThat(peers.view(0)).isEmpty();
     }
 
     @Test
-    void the_last_who_are_gone_are_remembered() {
+    void only_the_most_recently_departed_nodes_are_listed() {
         for (int i = 0; i < 2 * Roster.GONE; i++) {
             UUID boot = new UUID(1, i);
             peers.added(new NodeId("node-" + i), boot, HERE, i);

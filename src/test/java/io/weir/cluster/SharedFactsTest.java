@@ -93,7 +93,7 @@ class SharedFactsTest {
         }
         Await.until("all meet", () -> fabric.agree(1, 2, 3));
         Await.until(
-                "all have drawn the facts of all",
+                "all nodes have fetched each other's facts",
                 () -> nodes.stream()
                         .allMatch(node ->
                                 node.facts.isReady() && node.facts.undrawn().isEmpty()));
@@ -106,7 +106,7 @@ class SharedFactsTest {
     }
 
     @Test
-    void a_drain_on_one_node_drains_on_all_and_is_over_when_the_last_of_them_has_no_connection_left() {
+    void a_drain_spreads_to_all_nodes_and_completes_when_none_has_connections_left() {
         nodes.get(1).connections.set(3);
         nodes.get(0)
                 .engine
@@ -127,7 +127,7 @@ class SharedFactsTest {
     }
 
     @Test
-    void what_one_node_drains_while_it_does_not_share_drains_is_drained_on_all_when_it_does() {
+    void an_unshared_drain_spreads_to_all_nodes_when_sharing_is_enabled() {
         nodes.get(0).facts.share(new Sync(true, true, false, true, OptionalInt.empty()));
         nodes.get(0)
                 .engine
@@ -150,7 +150,7 @@ class SharedFactsTest {
     }
 
     @Test
-    void a_circuit_opened_on_one_node_is_open_on_all_and_closed_where_it_is_closed() {
+    void a_circuit_opened_or_closed_on_any_node_changes_on_all() {
         nodes.get(0)
                 .engine
                 .submit(new Event.ForceCircuit(Optional.empty(), ENDPOINT, CircuitAction.OPEN))
@@ -166,7 +166,7 @@ class SharedFactsTest {
     }
 
     @Test
-    void what_one_node_sees_fail_counts_until_the_others_have_checked_and_is_withdrawn_when_it_is_dead() {
+    void a_reported_failure_counts_until_peers_recheck_and_is_withdrawn_when_its_reporter_dies() {
         healthIs(1, Status.HEALTHY, "");
         healthIs(2, Status.HEALTHY, "");
         healthIs(0, Status.UNHEALTHY, "connection refused");
@@ -190,7 +190,7 @@ class SharedFactsTest {
     }
 
     @Test
-    void forced_health_and_its_release_reach_all() {
+    void a_health_override_and_its_release_reach_all_nodes() {
         nodes.get(0).engine.submit(new Event.ForceHealth("web", ENDPOINT, Optional.of(false)));
         Await.until(
                 "it is down on all",
@@ -201,7 +201,7 @@ class SharedFactsTest {
     }
 
     @Test
-    void a_target_that_is_not_checked_any_more_where_it_failed_has_its_weight_again() {
+    void a_failed_target_regains_its_weight_when_its_reporter_stops_checking_it() {
         healthIs(0, Status.UNHEALTHY, "connection refused");
         Await.until("all know", () -> nodes.stream().allMatch(node -> node.weight() == 0));
 
@@ -214,7 +214,7 @@ class SharedFactsTest {
     }
 
     @Test
-    void what_is_said_by_hand_holds_everywhere() {
+    void an_operators_broadcast_applies_on_all_nodes() {
         assertThat(nodes.get(0).facts.broadcast(new Decision.Checked(TARGET, false, "being repaired")))
                 .isTrue();
         Await.until("all know", () -> nodes.stream().allMatch(node -> node.weight() == 0));
@@ -222,7 +222,7 @@ class SharedFactsTest {
     }
 
     @Test
-    void an_exchange_with_all_that_was_asked_for_comes_to_an_end() {
+    void a_requested_exchange_with_all_peers_completes() {
         nodes.get(0).facts.exchangeWithAll();
         Await.until("all have answered", () -> nodes.get(0).facts.undrawn().isEmpty());
         assertThat(nodes.get(0).facts.counts().agreed()).isGreaterThanOrEqualTo(2);
@@ -252,7 +252,7 @@ class SharedFactsTest {
     }
 
     @Test
-    void a_frame_that_holds_no_facts_is_refused_where_it_came_in_and_one_of_another_version_is_passed_over() {
+    void a_malformed_frame_is_refused_and_a_frame_of_another_version_is_ignored() {
         NodeId peer = fabric.node(2).self();
         assertThat(fabric.node(1).sendFacts(peer, new byte[] {1, 9, 9})).isTrue();
         Await.until(

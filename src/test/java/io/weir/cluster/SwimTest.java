@@ -59,7 +59,7 @@ class SwimTest {
     }
 
     @Test
-    void each_setting_is_the_one_of_scalecube_that_means_the_same() {
+    void each_setting_maps_to_the_matching_scalecube_option() {
         assertThat(config.failureDetectorConfig().pingInterval()).isEqualTo(700);
         assertThat(config.failureDetectorConfig().pingTimeout()).isEqualTo(300);
         assertThat(config.failureDetectorConfig().pingReqMembers()).isEqualTo(5);
@@ -70,16 +70,16 @@ class SwimTest {
                 .containsExactly("192.0.2.2:7946", "[2001:db8::3]:7947", LinkTransport.MISSING);
     }
 
-    /** Members are known by their starts: gossip of an id that was there before is lost. */
+    /** The member id is the boot id, because scalecube drops gossip from an id that it has seen before. */
     @Test
-    void a_member_is_one_start_of_a_node_and_has_the_nodes_name() {
+    void the_member_id_is_the_boot_id_and_the_alias_is_the_node_name() {
         assertThat(config.memberId()).isEqualTo(BOOT.toString());
         assertThat(config.memberAlias()).isEqualTo("lb-1");
     }
 
     /** scalecube's default codec reads and writes serialized objects. */
     @Test
-    void nothing_is_left_to_codecs_that_serialize_objects() {
+    void no_codec_uses_java_serialization() {
         assertThat(config.metadataCodec()).isInstanceOf(Swim.NameCodec.class);
         assertThat(config.transportConfig().messageCodec()).isSameAs(codec);
     }

@@ -17,7 +17,7 @@ class NoticeLogTest {
     private static final ProxyTarget TARGET = new ProxyTarget("web", Endpoint.parse("10.0.0.1:8080"));
 
     @Test
-    void what_takes_a_target_out_is_a_warning_with_its_reason() {
+    void a_failed_check_or_open_circuit_is_logged_as_a_warning_with_its_reason() {
         CircuitStatus closed = CircuitStatus.of(null);
         CircuitStatus open =
                 new CircuitStatus(CircuitStatus.State.OPEN, 0, "5 of 8 connections failed", OptionalLong.of(1), false);
@@ -29,7 +29,7 @@ class NoticeLogTest {
     }
 
     @Test
-    void what_brings_it_back_and_what_an_operator_says_is_news() {
+    void recoveries_drains_and_overrides_are_logged_as_info() {
         DrainStatus drain = new DrainStatus(
                 TARGET, DrainStatus.State.DRAINING, 0, OptionalLong.empty(), Duration.ofSeconds(30), 7, 9, Set.of());
 

@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Replication between nodes in one thread, without a network that could be late. */
+/** Replication between nodes in one thread, over a simulated network with a fixed delay. */
 class FlowExchangeTest {
 
     private final SideBySide nodes = new SideBySide();
@@ -21,7 +21,7 @@ class FlowExchangeTest {
     private final SideBySide.Node two = nodes.add("lb-2");
 
     @Test
-    void a_new_peer_is_told_all_flows_and_then_every_change() {
+    void a_new_peer_receives_all_flows_and_then_every_change() {
         IntStream.range(0, 5_000).forEach(one::open);
         SideBySide.Node late = nodes.add("lb-3");
         nodes.run(Duration.ofSeconds(1));
@@ -39,7 +39,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void what_changes_during_the_walk_is_told_as_it_is_in_the_end() {
+    void flows_that_change_during_the_walk_end_up_in_their_final_state() {
         IntStream.range(0, 20_000).forEach(one::open);
         SideBySide.Node late = nodes.add("lb-3");
         for (int i = 0; i < 20_000; i += 7) {
@@ -57,7 +57,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void all_is_told_anew_when_an_event_is_lost() {
+    void all_flows_are_resent_when_an_event_is_lost() {
         nodes.carry(one, 100);
 
         one.tables.own.remove(SideBySide.key(3));
@@ -70,11 +70,11 @@ class FlowExchangeTest {
     }
 
     @Test
-    void a_difference_is_found_by_the_digest_and_repaired_by_its_bucket_alone() {
+    void the_digest_finds_a_difference_and_only_its_bucket_is_resent() {
         nodes.carry(one, 5_000);
         long before = nodes.status(one).peers().get(two.id).sentBytes();
 
-        openUnheard(one, 5_000);
+        openWithLostEvent(one, 5_000);
         assertThat(two.tables.shadows).hasSize(5_000);
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
 
@@ -87,9 +87,9 @@ class FlowExchangeTest {
     }
 
     @Test
-    void who_compares_is_not_in_sync_until_the_peer_has_said_what_it_has_and_what_differed_is_mended() {
+    void after_a_comparison_a_node_is_out_of_sync_until_the_difference_is_repaired() {
         nodes.run(Duration.ofMillis(500));
-        openUnheard(one, 1);
+        openWithLostEvent(one, 1);
         nodes.compare(two);
         assertThat(two.exchange.isInSync()).isFalse();
         nodes.run(Duration.ofMillis(500));
@@ -99,17 +99,17 @@ class FlowExchangeTest {
     }
 
     @Test
-    void who_compares_finds_what_a_peer_lacks_of_its_own() {
+    void a_comparison_by_the_owner_repairs_the_peers_copy() {
         nodes.run(Duration.ofMillis(500));
-        openUnheard(one, 1);
+        openWithLostEvent(one, 1);
         nodes.compare(one);
         nodes.run(Duration.ofMillis(500));
 
         assertThat(two.tables.shadows.keySet()).isEqualTo(one.tables.own.keySet());
     }
 
-    /** The event does not reach the peers. */
-    private void openUnheard(SideBySide.Node node, int number) {
+    /** Opens a flow whose event does not reach the peers. */
+    private void openWithLostEvent(SideBySide.Node node, int number) {
         nodes.damage = frame -> FlowFrameReader.read(frame) instanceof FlowFrame.Changes changes
                 ? FlowFrameWriter.write(new FlowFrame.Changes(changes.head(), List.of()))
                 : frame;
@@ -120,7 +120,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void a_frame_that_is_malformed_or_missing_begins_the_stream_anew() {
+    void a_malformed_or_missing_frame_restarts_the_stream() {
         for (byte[] broken : new byte[][] {{FlowFrameWriter.VERSION, 2, 3}, {}}) {
             nodes.damage = frame -> FlowFrameReader.read(frame) instanceof FlowFrame.Changes ? broken : frame;
             one.open(1);
@@ -132,7 +132,7 @@ class FlowExchangeTest {
             assertThat(two.exchange.isInSync()).isTrue();
             one.close(1);
         }
-        assertThat(nodes.status(two).malformed()).isEqualTo(1); // the other one was lost on the way
+        assertThat(nodes.status(two).malformed()).isEqualTo(1); // the empty frame counts as lost, not as malformed
     }
 
     @Test
@@ -148,7 +148,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void what_the_kernel_refuses_to_do_is_asked_for_again() {
+    void flows_are_requested_again_after_a_kernel_error() {
         nodes.run(Duration.ofSeconds(1));
         two.tables.fails = true;
         one.open(1);
@@ -175,7 +175,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void a_peer_that_takes_nothing_costs_a_bounded_queue_and_is_told_all_when_it_does() {
+    void a_stalled_peer_has_a_bounded_queue_and_gets_all_flows_when_it_resumes() {
         nodes.run(Duration.ofSeconds(1));
         nodes.room = 0;
         for (int i = 0; i < 120_000; i++) {
@@ -196,7 +196,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void what_found_no_room_is_asked_for_when_there_is_some() {
+    void refused_flows_are_requested_again_when_the_table_has_space() {
         two.tables.capacity = 160;
         nodes.carry(one, 200);
         assertThat(two.tables.shadows).hasSize(160);
@@ -209,7 +209,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void what_a_peer_carries_beyond_what_is_remembered_is_not_asked_for_until_it_carries_less() {
+    void flows_beyond_the_remembered_limit_are_not_requested_until_the_owner_has_fewer() {
         two.tables.capacity = 100;
         IntStream.range(0, 1_000).forEach(one::open);
         nodes.run(Duration.ofSeconds(10));
@@ -225,7 +225,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void what_finds_no_room_again_and_again_is_asked_for_more_and_more_rarely() {
+    void a_repeatedly_refused_flow_is_requested_with_exponential_backoff() {
         nodes.run(Duration.ofSeconds(1));
         two.tables.unwanted = Optional.of(SideBySide.key(1));
         one.open(1);
@@ -237,7 +237,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void a_link_that_breaks_in_one_direction_alone_is_made_up_for() {
+    void replication_recovers_from_a_link_that_broke_in_one_direction() {
         nodes.run(Duration.ofSeconds(1));
         two.exchange.down(one.id); // its answers are lost
         one.open(1);
@@ -255,7 +255,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void the_lag_is_what_passes_from_the_event_to_the_answer() {
+    void the_lag_is_the_time_from_the_event_to_its_acknowledgement() {
         nodes.run(Duration.ofSeconds(1));
         for (int i = 0; i < 100; i++) {
             one.open(i);
@@ -280,7 +280,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void a_node_that_was_alone_for_long_serves_a_joining_peer_as_soon_as_one_that_was_not() {
+    void a_joining_peer_syncs_equally_fast_however_long_the_node_was_alone() {
         assertThat(stepsToJoinAfter(Duration.ofHours(1))).isEqualTo(stepsToJoinAfter(Duration.ofSeconds(1)));
     }
 
@@ -301,7 +301,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void thousands_of_shadows_go_to_the_peer_that_carries_their_flows_when_their_owner_stops_sharing() {
+    void shadows_pass_to_another_carrier_when_their_owner_stops_sharing() {
         SideBySide.Node third = nodes.add("lb-3");
         nodes.carry(one, 3_000);
         IntStream.range(0, 3_000).forEach(two::packet);

@@ -19,7 +19,7 @@ class FlowFingerprintSetTest {
     private static final long SECRET = 4711;
 
     @Test
-    void of_several_changes_of_a_flow_only_the_last_is_kept_whatever_its_target() {
+    void only_the_last_change_of_each_flow_is_kept_regardless_of_its_target() {
         Seed.times(50, random -> {
             long[] fingerprints = new long[random.nextInt(300)];
             Map<Integer, Integer> last = new HashMap<>();
@@ -35,7 +35,7 @@ class FlowFingerprintSetTest {
     }
 
     @Test
-    void it_holds_what_a_map_would_hold() {
+    void the_set_behaves_like_a_map_under_random_puts_and_removals() {
         Seed.times(10, random -> {
             FlowFingerprintSet flows = new FlowFingerprintSet(SECRET);
             Map<Integer, Long> map = new HashMap<>();
@@ -65,7 +65,7 @@ class FlowFingerprintSetTest {
     }
 
     @Test
-    void what_is_not_put_again_in_a_generation_is_swept_from_the_buckets_it_was_about() {
+    void a_sweep_removes_only_unmarked_flows_in_the_given_buckets() {
         Seed.times(20, random -> {
             FlowFingerprintSet flows = new FlowFingerprintSet(SECRET);
             Set<Long> kept = new HashSet<>();
@@ -83,7 +83,7 @@ class FlowFingerprintSetTest {
                 kept.clear();
                 flows.begin();
                 if (random.nextBoolean()) {
-                    flows.begin(); // the one before was broken off
+                    flows.begin(); // abandons the previous generation
                 }
                 for (long flow : all) {
                     boolean again = random.nextBoolean();
@@ -119,7 +119,7 @@ class FlowFingerprintSetTest {
     }
 
     @Test
-    void two_flows_of_a_bucket_that_go_elsewhere_are_found_when_they_go_there_together_and_when_they_change_places() {
+    void the_digest_differs_when_two_flows_of_a_bucket_change_or_swap_their_targets() {
         List<FlowRecord> two = IntStream.range(0, 200_000)
                 .mapToObj(Flows::numbered)
                 .filter(flow -> FlowFingerprint.bucket(FlowFingerprint.of(flow, SECRET)) == 7)
@@ -145,7 +145,7 @@ class FlowFingerprintSetTest {
     }
 
     @Test
-    void flows_spread_over_the_buckets_and_have_identities_of_their_own() {
+    void flows_spread_evenly_over_the_buckets_and_have_distinct_identities() {
         FlowFingerprintSet flows = new FlowFingerprintSet(SECRET);
         IntStream.range(0, 250_000)
                 .mapToLong(i -> FlowFingerprint.of(Flows.numbered(i), SECRET))
@@ -156,9 +156,11 @@ class FlowFingerprintSetTest {
         assertThat(IntStream.of(flows.counts())).allMatch(count -> count > 244 - 100 && count < 244 + 100);
     }
 
-    /** Whoever knows the secret finds them by Gaussian elimination; sums of them say nothing about another secret. */
+    /**
+     * With the secret, colliding flows can be found by Gaussian elimination. They do not collide under another secret.
+     */
     @Test
-    void flows_that_are_chosen_to_look_like_others_do_not_under_another_secret() {
+    void flows_chosen_to_collide_under_one_secret_do_not_collide_under_another() {
         List<FlowRecord> chosen = sameSums();
         List<FlowRecord> half = chosen.subList(0, chosen.size() / 2);
         List<FlowRecord> otherHalf = chosen.subList(chosen.size() / 2, chosen.size());
@@ -175,7 +177,7 @@ class FlowFingerprintSetTest {
         return set.digest();
     }
 
-    /** Flows of one bucket, evenly many, whose fingerprints add up to nothing. */
+    /** An even number of flows in one bucket whose fingerprints XOR to zero. */
     private static List<FlowRecord> sameSums() {
         List<FlowRecord> bucket = IntStream.range(0, 200_000)
                 .mapToObj(Flows::numbered)
@@ -186,7 +188,7 @@ class FlowFingerprintSetTest {
         BitSet[] members = new BitSet[Long.SIZE];
         for (int i = 0; i < bucket.size(); i++) {
             long sum = FlowFingerprint.of(bucket.get(i), SECRET)
-                    | 1; // the lowest bit, which none has: whether they are even
+                    | 1; // the lowest bit is otherwise unused, and tracks the parity of the count
             BitSet of = new BitSet();
             of.set(i);
             while (sum != 0 && sums[Long.numberOfTrailingZeros(sum)] != 0) {
@@ -204,7 +206,7 @@ class FlowFingerprintSetTest {
     }
 
     @Test
-    void a_million_flows_take_no_heap_to_speak_of() {
+    void a_million_flows_allocate_less_than_4_mb_of_heap() {
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         FlowFingerprintSet flows = new FlowFingerprintSet(SECRET);
         long before = threads.getCurrentThreadAllocatedBytes();

@@ -19,7 +19,7 @@ class FlowFrameTest {
 
     private static final Path RECORDED = Path.of("src/test/resources/io/weir/flow/frames-0.1.0.txt");
 
-    /** Head, listeners, targets, and the flows: one spliced and open, one plain and closed. */
+    /** A frame with header, listeners, targets, and two flows: one spliced and open, one plain and closed. */
     private static final String VERSION_3 = "0303" + "00000007" + "00000003" + "0001e240"
             + "000100c000025001bb03776562"
             + "0001000a0100011f9000"
@@ -28,7 +28,7 @@ class FlowFrameTest {
             + "01000000000a000000000300001388000003e8";
 
     @Test
-    void what_is_written_is_read() {
+    void every_frame_survives_a_round_trip() {
         Seed.times(500, random -> {
             FlowFrame frame = Flows.frame(random);
             byte[] bytes = FlowFrameWriter.write(frame);
@@ -36,14 +36,14 @@ class FlowFrameTest {
             assertThat(bytes.length).isLessThanOrEqualTo(PeerLink.MAX_FRAME);
             FlowFrame read = FlowFrameReader.read(bytes);
             assertThat(FlowFrameWriter.write(read)).isEqualTo(bytes);
-            if (!(frame instanceof FlowFrame.BucketSums)) { // arrays are equal to themselves alone
+            if (!(frame instanceof FlowFrame.BucketSums)) { // arrays are compared by identity
                 assertThat(read).isEqualTo(frame);
             }
         });
     }
 
     @Test
-    void nodes_of_the_first_version_send_and_understand_the_same_frames() throws IOException {
+    void frames_match_those_recorded_from_the_first_release() throws IOException {
         List<String> lines = Files.readAllLines(RECORDED);
         assertThat(lines).hasSize(FlowFrameType.values().length);
         for (String line : lines) {
@@ -54,7 +54,7 @@ class FlowFrameTest {
                     .as("what that version gets: " + name)
                     .isEqualTo(sent);
             FlowFrame read = FlowFrameReader.read(sent);
-            if (frame instanceof FlowFrame.BucketSums sums) { // arrays are equal to themselves alone
+            if (frame instanceof FlowFrame.BucketSums sums) { // arrays are compared by identity
                 assertThat(((FlowFrame.BucketSums) read).counts()).isEqualTo(sums.counts());
                 assertThat(((FlowFrame.BucketSums) read).sums()).isEqualTo(sums.sums());
             } else {
@@ -64,7 +64,7 @@ class FlowFrameTest {
     }
 
     @Test
-    void a_damaged_frame_is_refused_or_is_another_frame_and_nothing_else_happens() {
+    void a_damaged_frame_is_either_malformed_or_a_valid_frame() {
         Seed.times(5_000, random -> {
             byte[] bytes = FlowFrameWriter.write(Flows.frame(random));
             switch (random.nextInt(3)) {
@@ -73,7 +73,7 @@ class FlowFrameTest {
                 default -> random.nextBytes(bytes);
             }
             try {
-                // What is read can be told on: it is written as it was.
+                // A frame that parses must be written back unchanged.
                 assertThat(FlowFrameWriter.write(FlowFrameReader.read(bytes))).isEqualTo(bytes);
             } catch (Frames.MalformedException refused) {
                 assertThat(refused.getMessage()).isNotBlank();
@@ -82,7 +82,7 @@ class FlowFrameTest {
     }
 
     @Test
-    void spliced_flows_are_written_and_read_as_version_3_has_them() {
+    void spliced_flows_match_the_recorded_frame_of_version_3() {
         FlowFrame frame = new FlowFrame.Changes(
                 new FlowFrame.Head(7, 3, 123_456),
                 List.of(
@@ -98,7 +98,7 @@ class FlowFrameTest {
     @ParameterizedTest
     @CsvSource({"^03, 02, does not match the version", "ba9808, ba9800, has no scales", "00c00002, 01c00002, is not TCP"
     })
-    void a_splice_that_cannot_be_is_refused(String right, String wrong, String why) {
+    void an_invalid_splice_is_refused(String right, String wrong, String why) {
         byte[] bytes = HexFormat.of().parseHex(VERSION_3.replaceFirst(right, wrong));
 
         assertThatThrownBy(() -> FlowFrameReader.read(bytes))
@@ -119,7 +119,7 @@ class FlowFrameTest {
     }
 
     @Test
-    void a_frame_that_goes_on_after_its_end_is_refused() {
+    void a_frame_with_trailing_bytes_is_refused() {
         byte[] bytes = FlowFrameWriter.write(new FlowFrame.Ack(1, 2));
 
         assertThatThrownBy(() -> FlowFrameReader.read(Arrays.copyOf(bytes, bytes.length + 3)))
@@ -127,7 +127,7 @@ class FlowFrameTest {
     }
 
     @Test
-    void a_frame_that_names_what_it_does_not_have_is_refused() {
+    void a_listener_index_out_of_range_is_refused() {
         byte[] none = ByteBuffer.allocate(FlowFrameWriter.HEAD + 6)
                 .put(FlowFrameWriter.VERSION)
                 .put(FlowFrameType.CHANGES.number())
@@ -139,7 +139,7 @@ class FlowFrameTest {
     }
 
     @Test
-    void silence_of_a_stream_is_refused() {
+    void a_silence_frame_with_a_stream_number_is_refused() {
         byte[] bytes = FlowFrameWriter.write(FlowFrame.Silence.FRAME);
         bytes[2] = 1;
 
@@ -158,7 +158,7 @@ class FlowFrameTest {
     }
 
     @Test
-    void a_flow_of_a_listener_that_others_have_too_takes_19_bytes() {
+    void a_further_flow_of_the_same_listener_and_target_takes_19_bytes() {
         ChangesWriter writer = new ChangesWriter();
         writer.add(true, Flows.numbered(1));
         int one = writer.bytes();

@@ -8,10 +8,10 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Set;
 
-/** The replication of one simulated node. Its flow tables are those of the kernel and survive the process. */
+/** The replication of one simulated node. Its flow tables model the kernel's, so they survive the process. */
 final class FlowNode implements Process {
 
-    /** Size of the simulated ring buffer: events are lost soon while no process reads them. */
+    /** The size of the simulated ring buffer. It is small, so that events are soon lost while no process reads them. */
     private static final int RING = 40;
 
     private static final long SUM_NANOS = 5_000_000_000L;
@@ -40,7 +40,7 @@ final class FlowNode implements Process {
         }
     }
 
-    /** @param earlier the nodes whose version knows no splices */
+    /** @param earlier the nodes whose version does not support splices */
     FlowNode(Host host, Machine machine, Set<NodeId> earlier) {
         this.earlier = earlier;
         this.host = host;

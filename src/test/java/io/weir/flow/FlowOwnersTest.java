@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Which node owns a flow when its packets take another node, and when nodes leave and return. */
+/** Which node owns a flow when its packets move to another node, and when nodes leave and return. */
 class FlowOwnersTest {
 
     private final SideBySide nodes = new SideBySide();
@@ -20,7 +20,7 @@ class FlowOwnersTest {
     private final SideBySide.Node two = nodes.add("lb-2");
 
     @Test
-    void what_is_held_for_a_node_that_comes_back_and_shares_no_flows_is_forgotten_and_nobodys() {
+    void shadows_are_dropped_unclaimed_when_their_owner_returns_without_sharing() {
         nodes.carry(one, 100);
         nodes.leave(one);
         nodes.run(Duration.ofSeconds(20));
@@ -37,7 +37,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void what_another_carries_is_held_for_that_one_when_a_node_shares_no_flows_any_more() {
+    void a_shadow_passes_to_another_carrier_when_its_owner_stops_sharing() {
         SideBySide.Node three = nodes.add("lb-3");
         nodes.carry(one, 100);
         for (int second = 0; second < 3; second++) {
@@ -55,7 +55,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_node_that_shares_no_flows_is_in_sync_again_when_its_word_was_lost() {
+    void a_non_sharing_node_is_in_sync_again_after_a_malformed_frame() {
         nodes.leave(one);
         nodes.startUnshared(one);
         nodes.run(Duration.ofSeconds(1));
@@ -68,7 +68,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void beside_a_node_that_shares_no_flows_none_is_protected() {
+    void flows_are_unprotected_if_the_only_peer_does_not_share() {
         nodes.carry(two, 50);
         assertThat(nodes.status(two).unprotected()).isZero();
         nodes.leave(one);
@@ -79,7 +79,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_node_that_shares_flows_again_has_them_held_again() {
+    void flows_are_replicated_again_when_their_owner_resumes_sharing() {
         nodes.carry(one, 100);
         nodes.leave(one);
         nodes.startUnshared(one);
@@ -95,7 +95,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_flow_whose_packets_all_come_by_another_node_is_given_up_to_it() {
+    void a_flow_moves_to_the_node_that_receives_all_its_packets() {
         SideBySide.Node three = nodes.add("lb-3");
         one.open(1);
         nodes.run(Duration.ofSeconds(1));
@@ -114,7 +114,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_flow_whose_packets_come_by_two_nodes_stays_with_both() {
+    void a_flow_whose_packets_reach_two_nodes_stays_on_both() {
         one.open(1);
         nodes.run(Duration.ofSeconds(1));
         for (int second = 0; second < 60; second++) {
@@ -128,19 +128,19 @@ class FlowOwnersTest {
     }
 
     @Test
-    void who_carries_a_flow_tells_it_anew_to_the_node_that_has_ended_it() {
+    void a_carrier_resends_a_flow_to_the_node_that_closed_it() {
         one.open(1);
         nodes.run(Duration.ofSeconds(1));
         two.packet(1);
         nodes.run(Duration.ofMillis(10));
 
-        one.close(1); // its timeout
+        one.close(1); // the flow times out on this node
         nodes.run(Duration.ofMillis(10));
         assertThat(owner(one, 1)).contains(two.id);
     }
 
     @Test
-    void survivors_share_the_flows_of_a_dead_node_and_know_of_each_other() {
+    void survivors_divide_the_flows_of_a_dead_node_and_replicate_them_to_each_other() {
         SideBySide.Node three = nodes.add("lb-3");
         nodes.carry(one, 1_000);
         Set<Key> all = Set.copyOf(one.tables.own.keySet());
@@ -155,7 +155,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void what_falls_to_a_node_that_died_together_with_its_owner_falls_to_those_that_are_left() {
+    void survivors_claim_all_flows_when_a_second_node_dies_with_the_owner() {
         SideBySide.Node three = nodes.add("lb-3");
         SideBySide.Node four = nodes.add("lb-4");
         nodes.carry(one, 1_000);
@@ -169,7 +169,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void what_no_survivor_claims_is_claimed_by_all_in_the_end() {
+    void unclaimed_flows_are_eventually_claimed_by_every_survivor() {
         nodes.carry(one, 100);
         nodes.kill(one, Set.of(two.id, new NodeId("lb-3"))); // a node that this one has never met
         nodes.run(Duration.ofSeconds(1));
@@ -181,14 +181,14 @@ class FlowOwnersTest {
     }
 
     @Test
-    void what_a_node_finds_at_its_start_of_one_that_is_dead_becomes_its_own() {
+    void a_restarted_node_claims_the_flows_of_a_dead_peer() {
         nodes.carry(one, 100);
         nodes.kill(two);
         nodes.kill(one);
         nodes.start(two, true);
         nodes.run(Duration.ofSeconds(1));
         assertThat(nodes.status(two).peers().get(one.id).shadows()).isEqualTo(100);
-        assertThat(two.tables.own).isEmpty(); // the other node may be starting
+        assertThat(two.tables.own).isEmpty(); // the other node may be starting too
 
         nodes.run(Duration.ofSeconds(30));
         assertThat(two.tables.own).hasSize(100);
@@ -197,7 +197,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void what_nodes_find_at_their_start_of_one_that_is_dead_they_share() {
+    void restarted_nodes_divide_the_flows_of_a_dead_peer() {
         SideBySide.Node three = nodes.add("lb-3");
         nodes.carry(one, 1_000);
         List.of(two, three, one).forEach(nodes::kill);
@@ -212,11 +212,11 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_node_that_says_goodbye_and_comes_back_keeps_its_flows() {
+    void a_node_that_leaves_cleanly_and_returns_keeps_its_flows() {
         nodes.carry(one, 100);
         nodes.leave(one);
         nodes.run(Duration.ofSeconds(20));
-        two.packet(7); // whose packets take the other node now
+        two.packet(7); // this flow's packets now arrive at the other node
         nodes.start(one, true);
         nodes.run(Duration.ofSeconds(60));
 
@@ -226,7 +226,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void the_flows_of_a_node_that_says_goodbye_and_stays_away_are_shared_after_a_while() {
+    void the_flows_of_a_departed_node_are_divided_after_30_seconds() {
         SideBySide.Node three = nodes.add("lb-3");
         nodes.carry(one, 1_000);
         nodes.leave(one);
@@ -241,7 +241,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void flows_that_a_node_has_lost_with_its_memory_live_on_at_a_peer_that_was_started_meanwhile() {
+    void a_restarted_peer_claims_the_flows_that_a_node_lost_in_a_reboot() {
         nodes.carry(one, 100);
         nodes.kill(two);
         nodes.kill(one);
@@ -254,7 +254,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void flows_that_a_node_has_lost_with_its_memory_live_on_at_its_peer() {
+    void a_peer_claims_the_flows_that_a_node_lost_in_a_reboot() {
         nodes.carry(one, 100);
         nodes.restart(one, false);
         nodes.run(Duration.ofSeconds(1));
@@ -278,7 +278,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void shadows_that_the_process_finds_at_its_start_are_those_of_now_when_it_is_in_sync() {
+    void a_restarted_process_drops_stale_shadows_when_it_syncs() {
         nodes.carry(one, 100);
         nodes.restart(two, true);
         IntStream.range(0, 30).forEach(one::close);

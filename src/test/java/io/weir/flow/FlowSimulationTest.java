@@ -18,7 +18,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The real replication of whole clusters, on models of the kernel's tables. */
+/** Runs the real replication code for whole clusters, on models of the kernel's tables. */
 class FlowSimulationTest {
 
     private static final int CASES = 500;
@@ -27,33 +27,33 @@ class FlowSimulationTest {
     private static final int LAG_MS = 100;
 
     @Test
-    void shadows_are_what_owners_carry_once_it_is_quiet_whatever_happened() {
+    void shadows_match_the_owners_flows_after_any_sequence_of_faults() {
         Seed.times(CASES, FlowSimulationTest::storm);
     }
 
     @Test
-    void that_holds_beside_a_node_that_knows_no_splices_for_all_flows_that_it_can_hold() {
+    void shadows_converge_in_a_cluster_with_a_version_without_splices() {
         Seed.times(CASES / 2, FlowSimulationTest::mixedStorm);
     }
 
     @Test
-    void established_flows_survive_deaths_that_follow_each_other() {
+    void established_flows_survive_consecutive_node_deaths() {
         Seed.times(CASES, FlowSimulationTest::deaths);
     }
 
     @Test
-    void no_flow_is_carried_twice_when_processes_say_goodbye_and_come_back() {
-        Seed.times(CASES, FlowSimulationTest::goodbyes);
+    void no_flow_is_carried_twice_when_nodes_leave_cleanly_and_return() {
+        Seed.times(CASES, FlowSimulationTest::cleanRestarts);
     }
 
     @Test
-    void flows_of_a_node_that_stays_away_are_carried_by_the_others_also_by_those_that_are_started_meanwhile() {
+    void flows_of_a_departed_node_are_claimed_once_even_if_survivors_restart() {
         Seed.times(CASES, FlowSimulationTest::departure);
     }
 
-    /** Another history draws other random numbers. */
+    /** The next random number shows whether the two runs had the same history. */
     @Test
-    void the_same_seed_gives_the_same_draws_again() {
+    void the_same_seed_gives_the_same_simulation() {
         long first = Seed.pick();
         for (long seed = first; seed < first + 10; seed++) {
             Random once = Seed.random(seed);
@@ -66,15 +66,15 @@ class FlowSimulationTest {
 
     @Test
     @Tag("slow")
-    void all_of_that_holds_in_ten_thousand_cases_too() {
+    void all_scenarios_pass_with_ten_thousand_seeds() {
         Seed.times(10_000, FlowSimulationTest::storm);
         Seed.times(10_000, FlowSimulationTest::mixedStorm);
         Seed.times(10_000, FlowSimulationTest::deaths);
-        Seed.times(10_000, FlowSimulationTest::goodbyes);
+        Seed.times(10_000, FlowSimulationTest::cleanRestarts);
         Seed.times(10_000, FlowSimulationTest::departure);
     }
 
-    /** Prints the history of a case that is repeated. */
+    /** Traces the history if a seed is given, to debug a failed case. */
     private static World world(Random random, int tickMs) {
         World world = new World(random, tickMs);
         return Seed.isGiven() ? world.traced() : world;
@@ -115,7 +115,7 @@ class FlowSimulationTest {
     }
 
     /** Packets still pass a data path whose process is stopped. */
-    private static void goodbyes(Random random) {
+    private static void cleanRestarts(Random random) {
         World world = world(random, 50);
         Site site = new Site(world, 2 + random.nextInt(2), Duration.ofMinutes(5), LAG_MS);
         site.clients(20, 8_000);

@@ -36,7 +36,7 @@ class IncomingStreamTest {
     }
 
     private void open(int flows) {
-        told(new FlowFrame.Changes(
+        receive(new FlowFrame.Changes(
                 head(),
                 IntStream.range(0, flows)
                         .mapToObj(i -> new FlowFrame.Change(true, Flows.numbered(i)))
@@ -47,18 +47,18 @@ class IncomingStreamTest {
         return new FlowFrame.Head(STREAM, ++number, 0);
     }
 
-    private void told(FlowFrame.OwnerFrame frame) {
+    private void receive(FlowFrame.OwnerFrame frame) {
         stream.receive(frame, 1, 0);
     }
 
-    private void draw() {
+    private void syncEmptyTable() {
         begin();
-        told(new FlowFrame.End(head(), nothing()));
+        receive(new FlowFrame.End(head(), nothing()));
     }
 
     private void begin() {
-        told(new FlowFrame.Hello(head(), 1, SECRET));
-        told(new FlowFrame.Begin(head(), OwnFlowIndex.ALL));
+        receive(new FlowFrame.Hello(head(), 1, SECRET));
+        receive(new FlowFrame.Begin(head(), OwnFlowIndex.ALL));
     }
 
     private static Digest nothing() {
@@ -66,26 +66,26 @@ class IncomingStreamTest {
     }
 
     @Test
-    void who_compares_while_some_flows_are_told_anew_is_not_in_sync_until_they_have_been() {
-        draw();
-        told(new FlowFrame.Begin(head(), OwnFlowIndex.ALL));
+    void a_comparison_during_a_repair_is_out_of_sync_until_the_repair_ends() {
+        syncEmptyTable();
+        receive(new FlowFrame.Begin(head(), OwnFlowIndex.ALL));
         assertThat(stream.isInSync()).isTrue();
         answers.clear();
         stream.compareNow();
         assertThat(stream.isInSync()).isFalse();
         assertThat(answers).isEmpty();
 
-        told(new FlowFrame.End(head(), nothing()));
+        receive(new FlowFrame.End(head(), nothing()));
         assertThat(stream.isInSync()).isTrue();
     }
 
     @Test
-    void one_that_tells_no_flows_is_in_sync_whenever_it_is_compared_with_until_it_is_dead() {
-        told(FlowFrame.Silence.FRAME);
+    void a_peer_that_sent_silence_stays_in_sync_until_it_dies() {
+        receive(FlowFrame.Silence.FRAME);
         stream.compareNow();
         assertThat(stream.isInSync()).isTrue();
         assertThat(answers).isEmpty();
-        told(new FlowFrame.Changes(head(), List.of())); // whichever of the two frames is
+        receive(new FlowFrame.Changes(head(), List.of())); // the SILENCE may have come from an earlier process
         assertThat(stream.isInSync()).isTrue();
         assertThat(answers).singleElement().isInstanceOf(FlowFrame.Again.class);
 
@@ -94,7 +94,7 @@ class IncomingStreamTest {
     }
 
     @Test
-    void of_flows_that_find_no_room_no_more_are_remembered_than_a_node_of_this_size_can_carry() {
+    void at_most_twice_the_shadow_capacity_of_flows_is_remembered() {
         tables.capacity = 100;
         begin();
         open(1_000);
@@ -105,10 +105,10 @@ class IncomingStreamTest {
     }
 
     @Test
-    void a_first_sync_asks_the_table_a_few_times_for_a_frame_and_does_not_walk_over_it() {
+    void a_first_sync_makes_few_table_calls_and_no_walk() {
         begin();
         open(1_000);
-        told(new FlowFrame.End(head(), stream.flows().digest()));
+        receive(new FlowFrame.End(head(), stream.flows().digest()));
         stream.drop(true, 0);
 
         assertThat(tables.shadows).hasSize(1_000);
@@ -121,18 +121,18 @@ class IncomingStreamTest {
         open(1);
         open(1);
         assertThat(stream.counts().progress).isEqualTo(2);
-        told(new FlowFrame.End(head(), stream.flows().digest()));
+        receive(new FlowFrame.End(head(), stream.flows().digest()));
         long complete = stream.counts().progress;
 
         open(2);
-        told(new FlowFrame.Sum(head(), nothing()));
-        told(new FlowFrame.Begin(head(), OwnFlowIndex.ALL));
+        receive(new FlowFrame.Sum(head(), nothing()));
+        receive(new FlowFrame.Begin(head(), OwnFlowIndex.ALL));
         open(2);
         assertThat(stream.counts().progress).isEqualTo(complete);
     }
 
     @Test
-    void flows_that_arrive_are_progress_however_often_the_peer_has_started_over() {
+    void received_flows_count_as_progress_across_stream_restarts() {
         for (int attempt = 0; attempt < 20; attempt++) {
             begin();
             open(1);
@@ -143,7 +143,7 @@ class IncomingStreamTest {
     @Test
     void a_peer_that_begins_new_streams_and_sends_nothing_makes_no_progress() {
         for (int attempt = 1; attempt < 20; attempt++) {
-            told(new FlowFrame.Hello(new FlowFrame.Head(attempt, 1, 0), 1, SECRET));
+            receive(new FlowFrame.Hello(new FlowFrame.Head(attempt, 1, 0), 1, SECRET));
         }
         assertThat(stream.counts().progress).isZero();
     }

@@ -24,7 +24,10 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** A model of the kernel's flow table, with this node's flows and those of peers. Survives the process, as that does. */
+/**
+ * A model of the kernel's flow table, with this node's flows and the shadows of peers. Like the real table, it survives
+ * the process.
+ */
 final class ModelTables implements OwnFlows, Shadows {
 
     private static final Duration GRAIN = Duration.ofSeconds(1);
@@ -46,7 +49,7 @@ final class ModelTables implements OwnFlows, Shadows {
     long capacity = Long.MAX_VALUE;
     boolean fails;
 
-    /** A flow for which there is never room. */
+    /** A flow that is always refused as if the table were full. */
     Optional<Key> unwanted = Optional.empty();
 
     record Key(Protocol protocol, Flow.Peer client, Flow.Peer vip) {
@@ -77,7 +80,7 @@ final class ModelTables implements OwnFlows, Shadows {
         }
     }
 
-    /** @param seen time of the last packet, as exact as in the data path */
+    /** @param seen the time of the last packet, with the data path's resolution */
     record Own(Way way, long created, long seen) {}
 
     record Shadow(NodeId owner, Way way, long created, long heard) {}
@@ -99,13 +102,16 @@ final class ModelTables implements OwnFlows, Shadows {
         events = consumer;
     }
 
-    /** A packet that opens a connection: the data path chooses a target. */
+    /** Simulates a packet that opens a connection to the given target. */
     void open(Key key, Way way) {
         close(key);
         carry(key, way, clock.getAsLong());
     }
 
-    /** @return the target of a known flow, which is promoted if it was a peer's shadow; empty if it is unknown */
+    /**
+     * Simulates a packet of a known flow, which promotes a shadow. Returns the flow's target; empty if the flow is
+     * unknown.
+     */
     Optional<Way> packet(Key key) {
         Own carried = own.get(key);
         if (carried != null) {

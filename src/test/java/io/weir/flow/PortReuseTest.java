@@ -17,7 +17,7 @@ class PortReuseTest {
     private final SideBySide.Node one = nodes.add("lb-1");
     private final SideBySide.Node other = nodes.add("lb-3");
 
-    /** When it is told of, its owner is away. */
+    /** Opens the later connection, whose owner is absent when the earlier connection is reported again. */
     private SideBySide.Node openLater() {
         other.open(1, EARLIER);
         nodes.run(Duration.ofSeconds(1));
@@ -33,7 +33,7 @@ class PortReuseTest {
     }
 
     @Test
-    void the_later_one_is_held_also_when_the_earlier_one_is_told_after_it() {
+    void the_later_connection_wins_even_if_the_earlier_one_is_reported_after_it() {
         SideBySide.Node two = openLater();
         assertWay(one, LATER);
         assertThat(one.tables.count(two.id)).isEqualTo(1);
@@ -45,7 +45,7 @@ class PortReuseTest {
     }
 
     @Test
-    void the_earlier_one_is_asked_for_when_the_later_one_has_ended() {
+    void the_earlier_connection_is_requested_again_when_the_later_one_ends() {
         SideBySide.Node two = openLater();
         two.close(1);
         nodes.start(two, true);

@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Frames of every kind, of which version 0.1.0 has left its own bytes in {@code frames-0.1.0.txt}: {@link #main} prints such a file,
- * compiled with the classes of the version to be recorded.
+ * One frame of every type. {@code frames-0.1.0.txt} has their bytes as version 0.1.0 wrote them. To record another
+ * version, run {@link #main} with that version's classes.
  */
 final class RecordedFrames {
 

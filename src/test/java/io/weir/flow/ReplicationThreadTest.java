@@ -27,7 +27,7 @@ class ReplicationThreadTest {
         threads.forEach(ReplicationThread::close);
     }
 
-    /** Carries flows of these numbers. */
+    /** A flow table with this many numbered flows. Walks wait for the latch. */
     private static class Carried extends NoFlows {
         private final int flows;
         private final CountDownLatch walks;
@@ -73,7 +73,7 @@ class ReplicationThreadTest {
         other.up(link(to, from, one));
     }
 
-    /** Without threads of its own: who tells waits for who is told, as little as a pipe of this length does. */
+    /** A link without its own thread: the sender blocks while the receiver's queue is full. */
     private static PeerLink link(NodeId from, NodeId to, ReplicationThread there) {
         return new TestLink(to, true, frame -> {
             there.frame(from, frame);
@@ -82,7 +82,7 @@ class ReplicationThreadTest {
     }
 
     @Test
-    void what_the_reader_of_events_tells_is_held_by_the_peer() {
+    void flow_events_are_replicated_to_the_peer() {
         ReplicationThread one = start(ONE, new NoFlows(), new ModelTables(System::nanoTime, 1, 1));
         ReplicationThread two = start(TWO, new NoFlows(), held);
         link(ONE, one, TWO, two);
@@ -100,13 +100,13 @@ class ReplicationThreadTest {
     }
 
     @Test
-    void events_that_find_no_room_are_made_up_for_by_a_walk() {
+    void a_walk_recovers_the_events_that_overflowed_the_queue() {
         CountDownLatch walks = new CountDownLatch(1);
         ReplicationThread one = start(ONE, new Carried(MANY, walks), new ModelTables(System::nanoTime, 1, 1));
         ReplicationThread two = start(TWO, new NoFlows(), held);
         link(ONE, one, TWO, two);
 
-        // Its thread is held up in the walk, and the reader goes on.
+        // The replication thread is blocked in the walk while events keep arriving.
         IntStream.range(0, MANY).forEach(i -> one.opened(Flows.numbered(i), System.nanoTime()));
         walks.countDown();
 
@@ -115,7 +115,7 @@ class ReplicationThreadTest {
     }
 
     @Test
-    void a_failure_of_the_tables_does_not_end_it() {
+    void the_thread_survives_a_failure_of_the_flow_table() {
         OwnFlows failing = new Carried(500, new CountDownLatch(0)) {
             private int walks;
 
@@ -135,7 +135,7 @@ class ReplicationThreadTest {
     }
 
     @Test
-    void nobody_waits_for_one_that_is_closed() {
+    void callers_do_not_block_after_the_thread_is_closed() {
         ReplicationThread one = start(ONE, new NoFlows(), held);
         one.close();
 

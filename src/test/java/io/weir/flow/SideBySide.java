@@ -27,19 +27,19 @@ final class SideBySide {
     private long now = 1_000_000_000;
     private long tables;
 
-    /** Changes frames on their way; an empty result is a lost frame. */
+    /** Modifies frames in transit. An empty result drops the frame. */
     UnaryOperator<byte[]> damage = frame -> frame;
 
-    /** The largest number of frames under way. */
+    /** The maximum number of frames in transit. */
     int room = 1_000;
 
-    /** The nodes whose version knows no splices, when links to them come up. */
+    /** The nodes whose version does not support splices. Read when a link comes up. */
     final Set<NodeId> earlier = new TreeSet<>();
 
-    /** Nodes of the version that knows splices, and no translated sources. */
+    /** The nodes whose version supports splices, but not translated sources. */
     final Set<NodeId> withoutSources = new TreeSet<>();
 
-    /** Nodes of the version that knows all kinds of flows, and no close flags. */
+    /** The nodes whose version supports all kinds of flows, but not close flags. */
     final Set<NodeId> withoutCloseFlags = new TreeSet<>();
 
     final class Node {
@@ -176,7 +176,7 @@ final class SideBySide {
         start(node, keeps);
     }
 
-    /** The node leaves on purpose. */
+    /** Shuts a node down cleanly. */
     void leave(Node node) {
         living.remove(node.id);
         living.values().forEach(other -> other.exchange.left(node.id, now));

@@ -38,7 +38,7 @@ final class Site {
     private long tables;
     private long lives;
 
-    /** Input of the routers' hash; below 2, all packets go to one node. */
+    /** The seed of the routers' hash. Below 2, all packets go to one node. */
     private int shuffle;
 
     /** A client's connection, as the client sees it. */
@@ -46,13 +46,13 @@ final class Site {
         final Key key;
         final Way way;
         final long opened;
-        /** Hosts that knew the connection soon after it was opened. */
-        final Set<Machine> told = new HashSet<>();
+        /** The hosts that had the connection soon after it was opened. */
+        final Set<Machine> replicas = new HashSet<>();
 
         long lastPacket;
         boolean over;
 
-        /** A packet reached a node that did not know the connection and should have. */
+        /** Whether a packet reached a node that should have had the connection, but did not. */
         boolean reset;
 
         Conversation(Key key, Way way, long opened) {
@@ -71,7 +71,7 @@ final class Site {
         this(world, nodes, timeout, lagMs, Set.of());
     }
 
-    /** @param earlier the nodes whose version knows no splices */
+    /** @param earlier the nodes whose version does not support splices */
     Site(World world, int nodes, Duration timeout, int lagMs, Set<NodeId> earlier) {
         this.earlier = earlier;
         this.world = world;
@@ -115,7 +115,7 @@ final class Site {
         return conversations;
     }
 
-    /** Whether the next kill of this node stops the whole host or only the process. */
+    /** Sets whether the next kill of this node stops the whole host or only the process. */
     void dies(NodeId id, boolean host) {
         if (host) {
             hostDies.add(id);
@@ -124,12 +124,12 @@ final class Site {
         }
     }
 
-    /** Packets take other nodes from now on. */
+    /** Changes which nodes receive the packets. */
     void reroute() {
         shuffle = world.random().nextInt(4);
     }
 
-    /** A rebooted host gets packets only after it has known all flows of all others for a second. */
+    /** A rebooted host gets packets only after it has been in sync with all other nodes for a second. */
     private boolean forwards(NodeId id) {
         return !unready.contains(id) && (world.process(id).isPresent() || !hostDies.contains(id));
     }
@@ -165,13 +165,13 @@ final class Site {
         return Optional.of(forwarding.get(place % forwarding.size()));
     }
 
-    /** A node that knows the connection by now must never send it to another target. */
-    private void noteTold(Conversation conversation) {
+    /** Records which nodes have the connection after the lag. They must never send it to another target. */
+    private void recordReplicas(Conversation conversation) {
         world.in(
                 lagMs,
                 () -> machines.values().stream()
                         .filter(machine -> machine.tables.way(conversation.key).equals(Optional.of(conversation.way)))
-                        .forEach(conversation.told::add));
+                        .forEach(conversation.replicas::add));
     }
 
     private void expire() {
@@ -209,13 +209,15 @@ final class Site {
             conversations.add(conversation);
             tables(node).open(key, conversation.way);
             world.note(() -> key.client() + " opens by " + node + " to " + conversation.way);
-            noteTold(conversation);
+            recordReplicas(conversation);
             next(conversation);
             return conversation;
         });
     }
 
-    /** Spliced connections all have one target, so that only their offsets tell those of one port apart. */
+    /**
+     * Spliced connections all have the same target, so that connections on the same port differ only in their offsets.
+     */
     private Way way(NodeId node, Key key) {
         if (key.protocol() == Protocol.TCP
                 && !earlier.contains(node)
@@ -257,7 +259,7 @@ final class Site {
                 conversation.over = true;
             } else if (!way.get().equals(conversation.way)) {
                 conversation.over = true;
-                if (conversation.told.contains(machines.get(node))) {
+                if (conversation.replicas.contains(machines.get(node))) {
                     throw new AssertionError(conversation.key.client() + " talked to "
                             + conversation.way + ", and " + node + " sends it to "
                             + way.get() + world.history());

@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Spliced flows among two nodes that know them and one of an earlier version. */
+/** Spliced flows between two current nodes and one node of a version without splices. */
 class SplicedFlowsTest {
 
     private static final Duration MOMENT = Duration.ofMillis(300);
@@ -25,7 +25,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void an_earlier_version_gets_the_plain_ones_alone_by_events_and_by_walks_and_all_after_its_upgrade() {
+    void an_earlier_version_gets_only_plain_flows_until_it_is_upgraded() {
         one.open(1);
         one.splice(2, -7);
         assertEarlierHoldsWithoutRepair(1);
@@ -41,7 +41,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void those_that_no_peer_can_hold_count_as_unprotected() {
+    void spliced_flows_that_no_peer_can_hold_count_as_unprotected() {
         one.open(1);
         one.splice(2, 7);
         nodes.run(MOMENT);
@@ -53,7 +53,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void those_of_a_dead_node_are_all_claimed_at_once_by_nodes_that_hold_them() {
+    void spliced_flows_of_a_dead_node_are_claimed_at_once_by_nodes_that_support_them() {
         IntStream.range(0, 50).forEach(number -> one.splice(number, number));
         nodes.run(MOMENT);
         nodes.kill(one);
@@ -62,7 +62,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void a_port_that_changes_between_plain_and_spliced_without_an_end_needs_no_repair() {
+    void a_port_reused_between_plain_and_spliced_flows_without_a_close_needs_no_repair() {
         one.open(1);
         nodes.run(MOMENT);
         one.tables.own.clear();
@@ -74,7 +74,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void an_earlier_version_is_not_asked_again_and_again_for_a_flow_whose_port_is_spliced_by_now() {
+    void an_earlier_version_is_not_asked_repeatedly_for_a_flow_that_a_spliced_one_replaced() {
         earlier.open(1);
         nodes.run(MOMENT);
         one.splice(1, 7);
@@ -85,12 +85,12 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void digests_find_a_shadow_that_differs_in_nothing_but_its_offset() {
+    void digests_detect_a_shadow_that_differs_only_in_its_offset() {
         one.splice(1, 7);
         nodes.run(MOMENT);
         one.tables.onEvent((_, _) -> {});
         one.splice(1, 8);
-        nodes.relink(one, earlier); // the walk for this peer shows the owner what it has
+        nodes.relink(one, earlier); // the walk for this peer corrects the owner's index
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
         assertHolds(two, 1, 8);
     }

@@ -6,16 +6,16 @@ import java.util.function.Predicate;
 /**
  * A link without a network.
  *
- * @param road accepts a frame, or returns false if it is full
+ * @param transport accepts a frame, or returns false if its queue is full
  */
-record TestLink(NodeId peer, FlowKind holds, boolean readsCloseFlags, Predicate<byte[]> road) implements PeerLink {
+record TestLink(NodeId peer, FlowKind holds, boolean readsCloseFlags, Predicate<byte[]> transport) implements PeerLink {
 
-    TestLink(NodeId peer, FlowKind holds, Predicate<byte[]> road) {
-        this(peer, holds, holds == FlowKind.NEWEST, road);
+    TestLink(NodeId peer, FlowKind holds, Predicate<byte[]> transport) {
+        this(peer, holds, holds == FlowKind.NEWEST, transport);
     }
 
-    TestLink(NodeId peer, boolean holdsSplices, Predicate<byte[]> road) {
-        this(peer, holdsSplices ? FlowKind.NEWEST : FlowKind.PLAIN, road);
+    TestLink(NodeId peer, boolean holdsSplices, Predicate<byte[]> transport) {
+        this(peer, holdsSplices ? FlowKind.NEWEST : FlowKind.PLAIN, transport);
     }
 
     @Override
@@ -23,6 +23,6 @@ record TestLink(NodeId peer, FlowKind holds, boolean readsCloseFlags, Predicate<
         if (frame[0] > (readsCloseFlags ? 6 : 2 + holds.ordinal())) {
             throw new AssertionError(peer + " holds " + holds + ", and got a frame of version " + frame[0]);
         }
-        return road.test(frame);
+        return transport.test(frame);
     }
 }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Flows with a translated source among two nodes that know them and one of each earlier version. */
+/** Flows with a translated source between two current nodes and one node of each earlier version. */
 class TranslatedFlowsTest {
 
     private static final Duration MOMENT = Duration.ofMillis(300);
@@ -43,7 +43,7 @@ class TranslatedFlowsTest {
     }
 
     @Test
-    void each_node_gets_those_that_it_can_carry_on_and_nothing_needs_a_repair() {
+    void each_node_gets_only_the_flow_kinds_it_supports_and_needs_no_repair() {
         one.open(1);
         one.splice(2, 7);
         Way plain = open(3, Flows.numbered(3), 2003, false);
@@ -66,7 +66,7 @@ class TranslatedFlowsTest {
 
     @ParameterizedTest
     @EnumSource
-    void flows_of_direct_return_reach_only_the_nodes_that_know_it(Encapsulation encapsulation) {
+    void direct_return_flows_reach_only_nodes_that_support_them(Encapsulation encapsulation) {
         Way way = Way.of(Flows.numbered(1)
                 .withDirectReturn(
                         Optional.of(new DirectReturn(encapsulation, encapsulation == Encapsulation.GUE ? 65_001 : 0))));
@@ -80,7 +80,7 @@ class TranslatedFlowsTest {
     }
 
     @Test
-    void they_are_unprotected_without_a_peer_that_holds_them_and_if_their_source_stays_with_the_host() {
+    void translated_flows_are_unprotected_without_a_capable_peer_or_with_a_host_bound_source() {
         open(1, Flows.numbered(1), 2001, false);
         open(2, Flows.numbered(2), 2002, true);
         nodes.run(MOMENT);
@@ -92,12 +92,12 @@ class TranslatedFlowsTest {
     }
 
     @Test
-    void digests_find_a_shadow_that_differs_in_nothing_but_its_source_port() {
+    void digests_detect_a_shadow_that_differs_only_in_its_source_port() {
         open(1, Flows.numbered(1), 2001, false);
         nodes.run(MOMENT);
         one.tables.onEvent((_, _) -> {});
         Way other = open(1, Flows.numbered(1), 2002, false);
-        nodes.relink(one, first); // the walk for this peer shows the owner what it has
+        nodes.relink(one, first); // the walk for this peer corrects the owner's index
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
 
         assertThat(two.tables.way(SideBySide.key(1))).contains(other);

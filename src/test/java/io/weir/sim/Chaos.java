@@ -14,7 +14,10 @@ public final class Chaos {
 
     private Chaos() {}
 
-    /** Schedules deaths, starts, partitions and clock jumps within a time. Which node they hit is drawn when they happen. */
+    /**
+     * Schedules deaths, restarts, partitions and clock jumps within a period. The affected node is chosen when each
+     * happens.
+     */
     public static void unleash(World world, int events, int withinMs) {
         for (int i = 0; i < events; i++) {
             world.in(world.random().nextInt(withinMs), () -> strike(world));

@@ -21,12 +21,12 @@ class CheckShareSimulationTest {
     private static final int CHECKERS = 2;
 
     /**
-     * Two failed checks, one second apart, and the time to tell the peers. The first check may have been made just before the
-     * failure.
+     * Two failed checks, one second apart, plus the time to notify the peers. The previous check may have run just
+     * before the failure.
      */
     private static final int DETECTED_MS = 3_500;
 
-    /** The time until the last node has declared a dead node, and its successors have met or know of it. */
+    /** The time until all nodes have declared a node dead and reassigned its checks. */
     private static final int NOTICED_MS = 4_000;
 
     private static FactCluster cluster(Random random, int nodes) {
@@ -36,7 +36,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void each_target_is_checked_by_two_and_its_failure_known_to_all_as_soon_as_if_all_did() {
+    void each_target_has_two_checkers_and_its_failure_reaches_all_nodes_in_time() {
         Seed.times(50, random -> {
             FactCluster cluster = cluster(random, 3 + random.nextInt(3));
             ProxyTarget target = cluster.anyTarget();
@@ -46,13 +46,13 @@ class CheckShareSimulationTest {
             assertThat(cluster.nodes()).noneMatch(node -> node.engine().serves(target));
 
             cluster.plan().fail(target, false);
-            cluster.world().run(DETECTED_MS + 11_000); // its circuit and its recovery have steps of their own
+            cluster.world().run(DETECTED_MS + 11_000); // the circuit and the recovery take additional time
             assertThat(cluster.nodes()).allMatch(node -> node.isHealthy(target));
         });
     }
 
     @Test
-    void one_of_the_two_is_enough_when_the_other_has_just_died() {
+    void one_checker_detects_a_failure_right_after_the_other_died() {
         Seed.times(50, random -> {
             FactCluster cluster = cluster(random, 4);
             ProxyTarget target = cluster.anyTarget();
@@ -65,7 +65,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void others_take_over_when_both_have_died() {
+    void other_nodes_take_over_the_checks_when_both_checkers_die() {
         Seed.times(50, random -> {
             FactCluster cluster = cluster(random, 5);
             ProxyTarget target = cluster.anyTarget();
@@ -79,7 +79,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void a_target_that_fails_stays_out_whoever_takes_over_its_checks_and_comes_back_when_it_is_well() {
+    void a_failed_target_stays_out_while_its_checkers_change_and_returns_when_healthy() {
         Seed.times(50, random -> {
             FactCluster cluster = cluster(random, 4);
             ProxyTarget target = cluster.anyTarget();
@@ -108,7 +108,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void a_target_that_is_well_stays_in_whoever_takes_over_its_checks() {
+    void a_healthy_target_stays_in_while_its_checkers_change() {
         Seed.times(50, random -> {
             FactCluster cluster = cluster(random, 4);
             List<ProxyTarget> targets = FactPlan.TARGETS;
@@ -128,7 +128,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void what_is_said_by_hand_stands_where_others_check_the_target_and_when_who_said_it_is_dead() {
+    void an_operators_broadcast_survives_other_nodes_checks_and_the_death_of_its_sender() {
         Seed.times(50, random -> {
             FactCluster cluster = cluster(random, 4);
             ProxyTarget target = cluster.anyTarget();
@@ -137,7 +137,7 @@ class CheckShareSimulationTest {
                     .filter(node -> !checkers.contains(node))
                     .findFirst()
                     .orElseThrow();
-            cluster.node(speaker).say(new Decision.Checked(target, false, "its disk"));
+            cluster.node(speaker).broadcast(new Decision.Checked(target, false, "its disk"));
             cluster.world().run(DETECTED_MS);
             assertThat(cluster.nodes()).noneMatch(node -> node.isHealthy(target));
 
@@ -145,14 +145,14 @@ class CheckShareSimulationTest {
             cluster.world().run(NOTICED_MS + DETECTED_MS);
             assertThat(cluster.nodes()).noneMatch(node -> node.isHealthy(target));
 
-            cluster.node(checkers.getFirst()).say(new Decision.Checked(target, true, ""));
+            cluster.node(checkers.getFirst()).broadcast(new Decision.Checked(target, true, ""));
             cluster.world().run(DETECTED_MS);
             assertThat(cluster.nodes()).allMatch(node -> node.isHealthy(target));
         });
     }
 
     @Test
-    void a_node_that_reaches_nobody_checks_all_by_itself() {
+    void an_isolated_node_checks_all_targets_itself() {
         Seed.times(50, random -> {
             FactCluster cluster = cluster(random, 4);
             NodeId lonely = cluster.anyNode();
@@ -168,7 +168,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void a_node_that_is_configured_otherwise_is_not_relied_on() {
+    void a_node_with_different_targets_gets_no_share_of_the_checks() {
         Seed.times(50, random -> {
             FactCluster cluster = cluster(random, 4);
             NodeId other = cluster.anyNode();

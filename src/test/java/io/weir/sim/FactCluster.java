@@ -18,8 +18,8 @@ import java.util.OptionalInt;
 import java.util.Random;
 
 /**
- * A simulated cluster that shares facts, with the checks that all nodes agree with each other and with the real state of the
- * targets.
+ * A simulated cluster that shares facts, with assertions that all nodes agree with each other and with the real state
+ * of the targets.
  */
 final class FactCluster {
 
@@ -76,7 +76,7 @@ final class FactCluster {
         return FactPlan.TARGETS.get(world.random().nextInt(FactPlan.TARGETS.size()));
     }
 
-    /** A random action on a random node. */
+    /** Runs a random action on a random node. */
     void happen() {
         NodeId id = anyNode();
         ProxyTarget target = anyTarget();
@@ -113,7 +113,7 @@ final class FactCluster {
 
     /** Ends all faults and waits until all nodes must agree. */
     void quiet() {
-        plan.mend();
+        plan.reset();
         world.quiet(3_000);
         for (long left = UNTIL_AGREED_MS - 3_000; left > 0 && !isAgreed(); left -= 500) {
             world.run(500);
@@ -127,7 +127,7 @@ final class FactCluster {
                         node.exchange().isReady() && node.exchange().facts().equals(facts));
     }
 
-    /** Lets a target fail for the first nodes, and returns the first. */
+    /** Makes a target fail for the first {@code witnesses} nodes, and returns the first node. */
     NodeId seenToFail(ProxyTarget target, int witnesses) {
         world.run(5_000);
         List<NodeId> all = List.copyOf(world.all());

@@ -52,7 +52,7 @@ final class FactNode implements Process {
     private final FoldingNode engine;
     private final List<Command> commands = new ArrayList<>();
     private final Map<ProxyTarget, HealthTrack> tracks = new TreeMap<>();
-    private final Map<ProxyTarget, HealthTrack.Status> told = new HashMap<>();
+    private final Map<ProxyTarget, HealthTrack.Status> lastReported = new HashMap<>();
     private final Map<ProxyTarget, Long> connections = new TreeMap<>();
     private final Map<ProxyTarget, SharedFact.Drain> seenDrains = new HashMap<>();
     private final Set<ProxyTarget> hasFailed = new HashSet<>();
@@ -132,15 +132,15 @@ final class FactNode implements Process {
         connections.merge(target, more, Long::sum);
     }
 
-    /** An operator's command on this node. */
+    /** Queues an operator's command on this node. */
     void command(Command command) {
         commands.add(command);
     }
 
-    /** An operator's decision that this node sends to all peers. */
-    void say(Decision decision) {
-        require(exchange.broadcast(decision, readClock()), "what is said by hand is told", decision);
-        turnIfTold();
+    /** Broadcasts an operator's decision to all peers. */
+    void broadcast(Decision decision) {
+        require(exchange.broadcast(decision, readClock()), "what is said by hand is lastReported", decision);
+        runIfUpdated();
     }
 
     private ClockReading readClock() {
@@ -153,7 +153,7 @@ final class FactNode implements Process {
         configure();
     }
 
-    /** Takes over what the earlier process of this node has stored for a reboot. */
+    /** Restores the state that this node's previous process stored. */
     private void restore(FactNode earlier) {
         Conditions before = earlier.engine.conditions();
         Map<ProxyTarget, Drain> drains = new HashMap<>(before.drains());
@@ -170,7 +170,7 @@ final class FactNode implements Process {
         Set<ProxyTarget> targets = plan.targets(host.id());
         engine.apply(desired);
         tracks.keySet().retainAll(targets);
-        told.keySet().retainAll(targets);
+        lastReported.keySet().retainAll(targets);
         targets.forEach(target -> tracks.computeIfAbsent(target, _ -> HealthTrack.of(FactPlan.CHECK)));
         exchange.configured(targets, readClock());
         exchange.checks(targets.stream().collect(Collectors.toMap(target -> target, _ -> FactPlan.CHECK)), readClock());
@@ -195,7 +195,7 @@ final class FactNode implements Process {
     private void share() {
         sync = plan.sync(host.id());
         exchange.share(sync, engine::conditions, readClock());
-        turnIfTold();
+        runIfUpdated();
     }
 
     private boolean shares(Kind kind) {
@@ -216,11 +216,13 @@ final class FactNode implements Process {
             hasMail = false;
             engine.turn(List.of(), Optional.empty(), host.now());
         }
-        lookWhetherAllIsConsistent();
+        checkConsistency();
         checkReported();
     }
 
-    /** A real check takes a moment, in which the peer's report counts. */
+    /**
+     * Schedules a check for each newly reported failure. Until it runs, the peer's report counts, as with a real check.
+     */
     private void checkReported() {
         Map<ProxyTarget, SharedFact.Health> failures = engine.checks().awaitingCheck();
         failures.forEach((target, failure) -> {
@@ -247,8 +249,8 @@ final class FactNode implements Process {
                 hasFailed.add(target);
                 engine.tell(new Event.ChecksFailed(Map.of(target, 1L)));
             }
-            if (after.status() != told.getOrDefault(target, HealthTrack.Status.UNKNOWN)) {
-                told.put(target, after.status());
+            if (after.status() != lastReported.getOrDefault(target, HealthTrack.Status.UNKNOWN)) {
+                lastReported.put(target, after.status());
                 String error = after.mayServe() ? "" : "connection refused";
                 engine.tell(new Event.HealthChanged(
                         Map.of(target, Optional.of(new Event.HealthChanged.Checked(after.status(), error)))));
@@ -262,7 +264,7 @@ final class FactNode implements Process {
         public void checkAnew(Set<ProxyTarget> targets) {
             targets.forEach(target -> {
                 tracks.computeIfPresent(target, (_, _) -> HealthTrack.of(FactPlan.CHECK));
-                told.remove(target);
+                lastReported.remove(target);
             });
         }
 
@@ -278,7 +280,7 @@ final class FactNode implements Process {
                 .isPresent();
     }
 
-    /** Whether the target's checks are this node's share. */
+    /** Whether the target's checks are assigned to this node. */
     boolean checks(ProxyTarget target) {
         return !elsewhere.containsKey(target);
     }
@@ -307,7 +309,9 @@ final class FactNode implements Process {
         });
     }
 
-    /** Whether the cluster's fact is a failure. Nodes of earlier versions, and nodes without checks, go by it. */
+    /**
+     * Whether the cluster's fact is a failure. Nodes of earlier versions, and nodes without checks, follow that fact.
+     */
     boolean knowsFailure(ProxyTarget target) {
         return fact(target, Kind.HEALTH)
                 .filter(fact -> !((SharedFact.Health) fact).healthy())
@@ -325,15 +329,15 @@ final class FactNode implements Process {
         return exchange.fact(new FactKey(target, kind)).filter(_ -> shares(kind));
     }
 
-    private void lookWhetherAllIsConsistent() {
+    private void checkConsistency() {
         for (ProxyTarget target : tracks.keySet()) {
             for (Kind kind : Kind.values()) {
-                fact(target, kind).ifPresent(fact -> lookAt(target, fact));
+                fact(target, kind).ifPresent(fact -> checkFact(target, fact));
             }
         }
     }
 
-    private void lookAt(ProxyTarget target, SharedFact fact) {
+    private void checkFact(ProxyTarget target, SharedFact fact) {
         switch (fact) {
             case SharedFact.Health health -> {
                 HealthTrack.Status own = engine.checks().status(target);
@@ -389,7 +393,7 @@ final class FactNode implements Process {
     @Override
     public void up(NodeId peer) {
         exchange.up(peer, readClock());
-        turnIfTold();
+        runIfUpdated();
     }
 
     @Override
@@ -398,22 +402,22 @@ final class FactNode implements Process {
         if (survivors.stream().noneMatch(other -> other.compareTo(host.id()) < 0)) {
             claims.put(peer, host.now() + host.random().nextInt(CLAIM_WITHIN_MS));
         }
-        turnIfTold();
+        runIfUpdated();
     }
 
     @Override
     public void gossiped(byte[] frame) {
         exchange.gossiped(frame, readClock());
-        turnIfTold();
+        runIfUpdated();
     }
 
     @Override
     public void received(NodeId from, Lane lane, byte[] frame) {
         exchange.received(from, frame, readClock());
-        turnIfTold();
+        runIfUpdated();
     }
 
-    private void turnIfTold() {
+    private void runIfUpdated() {
         if (hasMail) {
             turn();
         }

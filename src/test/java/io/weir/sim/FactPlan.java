@@ -23,7 +23,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** The real state outside the nodes: which nodes can reach which targets, and how each node is configured. */
+/** The simulated environment: which nodes can reach which targets, and how each node is configured. */
 final class FactPlan {
 
     static final HealthCheck CHECK = new HealthCheck(
@@ -67,7 +67,7 @@ final class FactPlan {
         return sharing.getOrDefault(node, new Sync(true, true, true, true, checkers));
     }
 
-    /** Which kinds of facts a node shares from now on. */
+    /** Sets which kinds of facts a node shares. */
     void share(NodeId node, boolean health, boolean circuits, boolean drains) {
         sharing.put(node, new Sync(health, circuits, drains, true, health ? checkers : OptionalInt.empty()));
     }
@@ -92,7 +92,7 @@ final class FactPlan {
         return new Desired(List.of(proxy), CheckedSettings.of(CHECK));
     }
 
-    /** @return the earlier process of the node, whose stored state the new one finds */
+    /** Registers a node's new process, and returns the previous one, whose stored state it restores. */
     Optional<FactNode> succeed(NodeId node, FactNode process) {
         return Optional.ofNullable(processes.put(node, process));
     }
@@ -124,7 +124,7 @@ final class FactPlan {
         }
     }
 
-    /** Whether the node has the last target configured. */
+    /** Sets whether the node's configuration includes the last target. */
     void configure(NodeId node, boolean all) {
         behind.put(node, all ? ALL : WITHOUT_THE_LAST);
     }
@@ -142,12 +142,12 @@ final class FactPlan {
         orphans.put(dead, connections);
     }
 
-    /** Returns the connections of a dead node to the one that claims them, and removes them here. */
+    /** Removes and returns the connections of a dead node, for the node that claims them. */
     Map<ProxyTarget, Long> claim(NodeId dead) {
         return Optional.ofNullable(orphans.remove(dead)).orElse(Map.of());
     }
 
-    /** How many connections of dead nodes nobody has claimed yet. */
+    /** The number of connections of dead nodes that are still unclaimed. */
     long orphans(ProxyTarget target) {
         return orphans.values().stream()
                 .mapToLong(connections -> connections.getOrDefault(target, 0L))
@@ -155,7 +155,7 @@ final class FactPlan {
     }
 
     /** Makes all targets healthy, configures all nodes alike, and lets them share all facts. */
-    void mend() {
+    void reset() {
         sharing.clear();
         unreachable.clear();
         behind.clear();

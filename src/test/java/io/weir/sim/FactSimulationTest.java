@@ -22,13 +22,13 @@ import org.junit.jupiter.api.Test;
 class FactSimulationTest {
 
     @Test
-    void whatever_happens_all_agree_once_it_is_quiet() {
+    void all_nodes_agree_after_any_sequence_of_faults() {
         storms(1_000);
     }
 
     @Test
     @Tag("slow")
-    void so_they_do_after_ten_thousand_storms() {
+    void all_nodes_agree_with_ten_thousand_seeds() {
         storms(Integer.getInteger("sim.seeds", 10_000));
     }
 
@@ -57,14 +57,14 @@ class FactSimulationTest {
     }
 
     @Test
-    void the_same_seed_gives_the_same_steps_facts_and_draws_again() {
+    void the_same_seed_gives_the_same_simulation() {
         long first = Seed.pick();
         for (long seed = first; seed < first + 10; seed++) {
-            assertThat(told(Seed.random(seed))).as(Seed.replay(seed)).isEqualTo(told(Seed.random(seed)));
+            assertThat(outcome(Seed.random(seed))).as(Seed.replay(seed)).isEqualTo(outcome(Seed.random(seed)));
         }
     }
 
-    private static List<Object> told(Random random) {
+    private static List<Object> outcome(Random random) {
         FactCluster cluster = storm(random);
         return List.of(
                 cluster.world().steps(), cluster.nodes().getFirst().exchange().facts(), random.nextLong());
@@ -89,7 +89,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void a_drain_is_completed_nowhere_before_the_last_connection_has_ended_everywhere() {
+    void no_node_completes_a_drain_while_any_node_has_connections_left() {
         Seed.times(300, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             cluster.world().faults(new Faults(0.3, 0.2, 300, 100));
@@ -102,7 +102,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void a_drain_waits_for_connections_of_the_dead_until_the_living_have_claimed_them() {
+    void a_drain_waits_until_survivors_have_claimed_a_dead_nodes_connections() {
         Seed.times(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             cluster.world().run(10_000);
@@ -118,7 +118,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void a_drain_that_begins_anew_counts_anew() {
+    void a_restarted_drain_ignores_the_counts_of_earlier_drains() {
         Seed.times(300, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             cluster.world().faults(new Faults(0.3, 0.2, 300, 100));
@@ -134,7 +134,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void a_node_that_alone_sees_a_target_fail_harms_no_other_and_all_say_that_they_disagree() {
+    void a_failure_seen_by_one_node_affects_only_that_node_and_all_report_the_disagreement() {
         Seed.times(100, random -> {
             FactCluster cluster =
                     new FactCluster(random, 3, random.nextBoolean() ? OptionalInt.of(2) : OptionalInt.empty());
@@ -163,7 +163,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void nodes_do_not_disagree_on_a_target_that_fails_and_recovers_for_all_but_do_when_one_still_sees_it_fail() {
+    void nodes_disagree_only_if_a_target_recovers_for_some_of_them() {
         Seed.times(100, random -> {
             FactCluster cluster = new FactCluster(random, 2);
             cluster.world().run(5_000);
@@ -184,7 +184,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void drains_and_forced_health_outlive_the_restart_of_all_and_a_node_that_returns_revives_nothing() {
+    void drains_and_overrides_survive_a_full_restart_and_a_stale_node_revives_none() {
         Seed.times(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             cluster.world().faults(new Faults(0.3, 0.2, 100, 100));
@@ -219,7 +219,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void the_failure_that_a_node_has_seen_is_withdrawn_when_it_dies_or_does_not_check_the_target_any_more() {
+    void a_reported_failure_is_withdrawn_when_its_reporter_dies_or_stops_checking() {
         Seed.times(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             ProxyTarget target = FactPlan.TARGETS.getLast();
@@ -240,7 +240,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void a_failure_stands_while_another_node_sees_it_too() {
+    void a_reported_failure_stays_while_another_node_sees_it_too() {
         Seed.times(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             NodeId witness = cluster.seenToFail(FactPlan.TARGETS.getLast(), 2);
@@ -253,7 +253,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void a_drain_does_not_wait_for_the_dead() {
+    void a_drain_completes_although_a_peer_is_dead() {
         Seed.times(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             cluster.world().run(10_000);

@@ -3,10 +3,10 @@ package io.weir.sim;
 /**
  * The faults of the simulated network.
  *
- * @param loss probability that a copy of a gossip message is lost, 0 to 1
- * @param duplication probability that it arrives twice, 0 to 1
- * @param delayMs the longest delay of a frame or gossip message; each has its own, so gossip messages overtake each other
- * @param room how many frames can be under way in one direction of a link
+ * @param loss the probability that a copy of a gossip message is lost, from 0 to 1
+ * @param duplication the probability that a gossip message arrives twice, from 0 to 1
+ * @param delayMs the maximum delay of a frame or gossip message. Delays are independent, so gossip can be reordered
+ * @param room how many frames can be in transit in one direction of a link
  */
 public record Faults(double loss, double duplication, int delayMs, int room) {
 

@@ -20,15 +20,15 @@ public interface Host {
     /** Milliseconds since 1970 by this host's wall clock, which can jump. */
     long wall();
 
-    /** The random numbers of the world, so that each draw is repeated with the seed. */
+    /** The simulation's random generator, so that a seed reproduces every choice. */
     Random random();
 
-    /** Sends to all nodes. The message can arrive late, twice, in any order, or not at all. */
+    /** Sends a message to all nodes. It can arrive late, twice, out of order, or not at all. */
     void gossip(byte[] frame);
 
     /**
-     * Sends to one peer, in order. A frame is lost only if the link breaks. Returns false if there is no link or no room at
-     * present.
+     * Sends a frame to one peer, in order. It is lost only if the link breaks. Returns false if there is no link or its
+     * queue is full.
      */
     boolean offer(NodeId peer, Lane lane, byte[] frame);
 }

@@ -18,13 +18,16 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Nodes that exchange stored clients through deaths, restarts and partitions. */
+/** Nodes that exchange persistence entries through deaths, restarts and partitions. */
 class PersistenceSimulationTest {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final int CLIENTS = 5;
 
-    /** Frames have ages, so an entry seems younger by the time that its frame was under way. Events of one client are further apart. */
+    /**
+     * Frames carry ages, so an entry appears younger by its transit time. The events of one client are further apart
+     * than that.
+     */
     private static final int APART_MS = 4_000;
 
     private static final class Node implements Process {
@@ -60,7 +63,7 @@ class PersistenceSimulationTest {
     }
 
     @Test
-    void once_it_is_quiet_each_node_has_the_latest_server_of_each_client_and_forgets_it_in_time() {
+    void all_nodes_converge_on_each_clients_latest_server_and_expire_it_in_time() {
         Seed.times(200, random -> {
             World world = new World(random, 500);
             for (int i = 2 + random.nextInt(3); i > 0; i--) {
@@ -95,7 +98,7 @@ class PersistenceSimulationTest {
         });
     }
 
-    /** The client connects by some node, or an operator clears it there, or neither. */
+    /** Randomly connects the client through some node, clears its entry there, or does nothing. */
     private static void happen(World world, Key key, Map<Key, Optional<Endpoint>> latest) {
         List<NodeId> running = List.copyOf(world.running());
         if (running.isEmpty() || world.random().nextBoolean()) {

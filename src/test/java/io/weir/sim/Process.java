@@ -4,8 +4,8 @@ import io.weir.model.NodeId;
 import java.util.Set;
 
 /**
- * A node from its start to its end. Its state is lost when it ends. The simulation calls it from one thread, and never during
- * another call.
+ * One run of a node, from start to stop. Its state is lost when it ends. The simulation calls it from one thread, and
+ * never reentrantly.
  */
 public interface Process {
 
@@ -15,13 +15,16 @@ public interface Process {
     /** Called regularly, as time passes. */
     default void tick() {}
 
-    /** New, empty links to a living peer. If there were links before, {@link #down} or {@link #dead} is called first. */
+    /**
+     * New, empty links to a live peer are up. If there were links before, {@link #down} or {@link #dead} is called
+     * first.
+     */
     default void up(NodeId peer) {}
 
-    /** The links are broken, and frames under way are lost. The peer may still be alive. */
+    /** The links are broken, and frames in transit are lost. The peer may still be alive. */
     default void down(NodeId peer) {}
 
-    /** The peer said goodbye; its links are broken. */
+    /** The peer shut down cleanly, and its links are closed. */
     default void left(NodeId peer) {}
 
     /** The peer is declared dead, rightly or not; its links are broken. */

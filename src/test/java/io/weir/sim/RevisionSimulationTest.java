@@ -26,7 +26,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Nodes that agree on revisions through kills between any two steps, splits, full disks and clocks that jump. */
+/** Nodes that agree on revisions despite kills between any two steps, splits, full disks and clock jumps. */
 class RevisionSimulationTest {
 
     private static final Revision FIRST =
@@ -36,7 +36,7 @@ class RevisionSimulationTest {
         private static final long serialVersionUID = 1L;
     }
 
-    /** What outlives a process. */
+    /** The state that survives a process. */
     private static final class Disk {
         final Map<Header, Long> times = new HashMap<>(Map.of(FIRST.header(), 0L));
         final Map<String, Revision> files = new HashMap<>(Map.of(FIRST.id(), FIRST));
@@ -72,7 +72,7 @@ class RevisionSimulationTest {
         }
     }
 
-    /** A node cannot run a text that has its name. */
+    /** A simulated node. It refuses any revision whose text contains its name. */
     private static final class Node implements Process, Agreement.Peers, RevisionStore, Runner {
         private final Run run;
         private final Host host;
@@ -242,7 +242,7 @@ class RevisionSimulationTest {
     }
 
     @Test
-    void nodes_end_with_the_same_history_which_has_each_acknowledged_revision_and_no_refused_one() {
+    void all_nodes_converge_on_a_history_with_every_acknowledged_revision_and_no_refused_one() {
         int[] seen = new int[4];
         for (int seed = 0; seed < 60; seed++) {
             Run run = new Run(seed, 2 + seed % 3);
@@ -297,7 +297,7 @@ class RevisionSimulationTest {
     }
 
     @Test
-    void all_go_back_by_their_own_timers_when_the_proposer_has_died() {
+    void all_nodes_roll_back_an_unconfirmed_revision_even_if_the_proposer_died() {
         Run run = new Run(1, 3);
         run.node(0).propose("bad", 10);
         run.world.run(1_000);
@@ -312,7 +312,7 @@ class RevisionSimulationTest {
     }
 
     @Test
-    void after_a_split_the_longer_side_wins_and_the_other_is_named() {
+    void after_a_split_the_longer_side_wins_and_the_losing_revision_is_reported() {
         Run run = new Run(2, 2);
         run.world.partition(Set.of(new NodeId("n0")));
         run.world.run(4_000);

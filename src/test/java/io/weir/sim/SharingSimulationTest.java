@@ -37,7 +37,7 @@ class SharingSimulationTest {
     }
 
     @Test
-    void a_node_that_shares_no_drains_any_more_takes_back_what_peers_began_and_is_not_waited_for() {
+    void a_node_that_stops_sharing_drains_undoes_its_peers_drains_and_is_not_waited_for() {
         Seed.times(100, random -> {
             FactCluster cluster = three(random);
             cluster.drain(ONE, TARGET);
@@ -56,8 +56,7 @@ class SharingSimulationTest {
     }
 
     @Test
-    void
-            what_a_node_drained_while_it_did_not_share_drains_is_drained_everywhere_when_it_does_and_the_other_way_round() {
+    void drains_spread_in_both_directions_when_a_node_resumes_sharing() {
         Seed.times(100, random -> {
             FactCluster cluster = three(random);
             cluster.plan().share(TWO, true, true, false);
@@ -74,7 +73,7 @@ class SharingSimulationTest {
     }
 
     @Test
-    void a_circuit_that_a_peer_opened_is_closed_where_circuits_are_shared_no_more_and_open_where_they_are_again() {
+    void a_peers_open_circuit_applies_only_while_circuits_are_shared() {
         Seed.times(100, random -> {
             FactCluster cluster = three(random);
             cluster.command(ONE, new Event.ForceCircuit(Optional.of("web"), TARGET.endpoint(), CircuitAction.OPEN));
@@ -97,7 +96,7 @@ class SharingSimulationTest {
     }
 
     @Test
-    void the_failure_that_one_node_alone_sees_is_withdrawn_while_that_node_does_not_share_health() {
+    void a_failure_seen_by_one_node_is_withdrawn_while_that_node_does_not_share_health() {
         Seed.times(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             NodeId witness = cluster.seenToFail(TARGET, 1);
@@ -116,7 +115,7 @@ class SharingSimulationTest {
     }
 
     @Test
-    void a_node_that_shares_health_no_more_keeps_only_what_was_forced_on_it_and_tells_that_when_it_shares_again() {
+    void a_node_that_stops_sharing_health_keeps_only_its_own_overrides_and_sends_them_on_resuming() {
         Seed.times(100, random -> {
             FactCluster cluster = three(random);
             ProxyTarget other = FactPlan.TARGETS.get(1);
@@ -142,7 +141,7 @@ class SharingSimulationTest {
     }
 
     @Test
-    void whatever_is_shared_and_happens_meanwhile_all_agree_once_all_is_shared() {
+    void all_nodes_agree_after_random_sharing_changes_once_everything_is_shared() {
         Seed.timesInParallel(500, random -> {
             FactCluster cluster = new FactCluster(random, 2 + random.nextInt(3));
             cluster.world().faults(random.nextBoolean() ? Faults.BAD : Faults.NONE);

@@ -27,7 +27,7 @@ final class SimHost implements Host {
     /** This node's end of the links to one peer. */
     private static final class Link {
         private final long session;
-        /** The link is broken, so frames are lost, but the process does not know it yet. */
+        /** Whether the link is broken and loses frames, without the process knowing it yet. */
         private boolean broken;
 
         private final Map<Lane, Long> lastArrival = new EnumMap<>(Lane.class);
@@ -77,7 +77,7 @@ final class SimHost implements Host {
         return link != null && !link.broken;
     }
 
-    /** Schedules an event for the process of the present boot. */
+    /** Schedules an event for the current process. It is dropped if the process ends first. */
     void soon(long milliseconds, Consumer<Process> what) {
         long boot = boots;
         world.in(milliseconds, () -> {
@@ -87,7 +87,7 @@ final class SimHost implements Host {
         });
     }
 
-    /** Adds a link. If an old link broke without notice, the process is first told of that. */
+    /** Adds a link. If an old link broke unnoticed, the process is first notified of that. */
     void link(NodeId peer, long session) {
         boolean wasThere = links.containsKey(peer);
         links.put(peer, new Link(session));
@@ -101,7 +101,7 @@ final class SimHost implements Host {
         });
     }
 
-    /** The peer is unreachable. This node notices it later, possibly by its links first. */
+    /** Makes the peer unreachable. This node declares it dead later, and may see the link go down before that. */
     void lose(NodeId peer) {
         Link link = links.get(peer);
         if (link == null || link.broken) {
@@ -126,8 +126,8 @@ final class SimHost implements Host {
         });
     }
 
-    /** The peer leaves. Its message arrives only if the links work. */
-    void bid(NodeId peer) {
+    /** Delivers the peer's leave message, if the links work. */
+    void peerLeaves(NodeId peer) {
         Link link = links.get(peer);
         if (link == null || link.broken) {
             return;

@@ -87,7 +87,11 @@ public final class World {
         faults = other;
     }
 
-    /** @param violation describes a violation of the sentence, if there is one; called after each event */
+    /**
+     * Adds an invariant that is checked after each event.
+     *
+     * @param violation describes how the invariant is violated; empty if it holds
+     */
     public void always(String sentence, Supplier<Optional<String>> violation) {
         invariants.add(new Invariant(sentence, violation));
     }
@@ -108,7 +112,7 @@ public final class World {
         return running;
     }
 
-    /** The node's present process; empty while the node is dead. */
+    /** The node's current process; empty while the node is dead. */
     public Optional<Process> process(NodeId id) {
         return host(id).process;
     }
@@ -121,11 +125,11 @@ public final class World {
         others(id).forEach(other -> other.lose(id));
     }
 
-    /** Stops a node, which tells its reachable peers that it leaves. */
+    /** Shuts a node down cleanly. Its reachable peers receive its leave message. */
     public void leave(NodeId id) {
         note(() -> id + " says goodbye");
         host(id).stop();
-        others(id).forEach(other -> other.bid(id));
+        others(id).forEach(other -> other.peerLeaves(id));
     }
 
     /** Starts a node again under the same name, whether it is dead or not. */
@@ -154,9 +158,9 @@ public final class World {
     /** Ends all partitions. */
     public void heal() {
         note(() -> "heal");
-        Set<Pair> mended = new HashSet<>(cut);
+        Set<Pair> healed = new HashSet<>(cut);
         cut.clear();
-        mended.stream().sorted().forEach(pair -> join(pair.low(), pair.high()));
+        healed.stream().sorted().forEach(pair -> join(pair.low(), pair.high()));
     }
 
     public void jump(NodeId id, long milliseconds) {

@@ -87,7 +87,7 @@ class WorldTest {
     }
 
     @Test
-    void a_link_keeps_the_order_of_its_frames_and_loses_none_while_it_stands() {
+    void a_working_link_delivers_all_frames_in_order() {
         World world = world(Seed.random(1));
         world.faults(new Faults(0, 0, 400, 1000));
         world.run(5_000);
@@ -100,7 +100,7 @@ class WorldTest {
     }
 
     @Test
-    void a_link_has_room_for_so_much() {
+    void a_link_refuses_frames_beyond_its_capacity() {
         World world = world(Seed.random(1));
         world.run(1_000);
         world.faults(new Faults(0, 0, 10, 3));
@@ -114,7 +114,7 @@ class WorldTest {
     }
 
     @Test
-    void who_is_cut_off_is_declared_dead_and_found_again() {
+    void a_partitioned_node_is_declared_dead_and_rejoins_after_healing() {
         World world = world(Seed.random(1));
         world.run(1_000);
 
@@ -128,7 +128,7 @@ class WorldTest {
     }
 
     @Test
-    void who_is_killed_and_started_knows_nothing_and_is_another_boot() {
+    void a_restarted_node_has_a_new_process_and_boot_number() {
         World world = world(Seed.random(1));
         world.run(1_000);
         Counter before = counter(world, ONE);
@@ -143,7 +143,7 @@ class WorldTest {
     }
 
     @Test
-    void a_violation_is_told_with_what_led_to_it() {
+    void a_violated_invariant_is_reported_with_the_event_history() {
         World world = world(Seed.random(1)).traced();
         world.always(
                 "nobody ever counts to ten",

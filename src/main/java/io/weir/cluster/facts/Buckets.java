@@ -28,12 +28,12 @@ final class Buckets {
         return (int) (keyFingerprint >>> 58);
     }
 
-    /** Adds a member, or removes it if the set has it. */
+    /** Adds a member to the set, or removes it if it is present. */
     void toggle(int bucket, long fingerprint) {
         fingerprints[bucket] ^= fingerprint;
     }
 
-    /** A bit for each bucket that differs. */
+    /** A mask with one bit for each bucket that differs. */
     long difference(Buckets other) {
         long mask = 0;
         for (int i = 0; i < COUNT; i++) {

@@ -14,9 +14,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Divides the health checks among the nodes, if each target is checked by some nodes only. A node shares the work only
- * with peers that have reported the same targets, the same checks and the same number of checkers. All others check
- * everything themselves, and no node relies on them.
+ * Divides the health checks among the nodes, if each target is to be checked by only some of them. A node shares the
+ * work only with peers that report the same targets, checks and number of checkers. Any other node checks everything
+ * itself, and no node relies on it.
  */
 final class CheckAssignment {
 
@@ -27,26 +27,27 @@ final class CheckAssignment {
     private Map<ProxyTarget, HealthCheck> checks = Map.of();
     private long fingerprint = NOT_SHARED;
 
-    /** The fingerprint that each living peer has reported for its checks. */
+    /** The fingerprint of each live peer's checks, as the peer reported it. */
     private final Map<NodeId, Long> peers = new TreeMap<>();
 
     private Map<ProxyTarget, Set<NodeId>> elsewhere = Map.of();
 
-    /** @param checkers number of nodes that check each target; empty: all */
+    /** @param checkers the number of nodes that check each target; empty means all */
     CheckAssignment(NodeId self, OptionalInt checkers) {
         this.self = self;
         this.checkers = checkers;
     }
 
-    /** @return whether {@link #fingerprint} has changed, which peers must learn */
+    /** Returns whether {@link #fingerprint} has changed and must be sent to the peers. */
     boolean setCheckers(OptionalInt other) {
         checkers = other;
         return updateFingerprint();
     }
 
     /**
-     * @param all the checks of all configured targets, whichever node makes them
-     * @return whether {@link #fingerprint} has changed, which peers must learn
+     * Sets the checks of all configured targets, including those that peers run.
+     *
+     * @return whether {@link #fingerprint} has changed and must be sent to the peers
      */
     boolean setChecks(Map<ProxyTarget, HealthCheck> all) {
         checks = Map.copyOf(all);
@@ -70,7 +71,7 @@ final class CheckAssignment {
         return Buckets.fingerprint(text, text.length);
     }
 
-    /** Equal on all nodes that can divide their checks. */
+    /** Nodes with the same fingerprint divide their checks. */
     long fingerprint() {
         return fingerprint;
     }
@@ -84,7 +85,7 @@ final class CheckAssignment {
         return !Long.valueOf(other).equals(peers.put(peer, other));
     }
 
-    /** The peer died, or restarted and will report again. */
+    /** Forgets a peer that died, or that restarted and will report again. */
     void forget(NodeId peer) {
         peers.remove(peer);
     }
@@ -118,17 +119,17 @@ final class CheckAssignment {
         return nodes;
     }
 
-    /** Empty if the target is not checked. */
+    /** The target's health check; empty if it has none. */
     Optional<HealthCheck> check(ProxyTarget target) {
         return Optional.ofNullable(checks.get(target));
     }
 
-    /** The targets that other nodes check instead of this one, with those nodes. */
+    /** The targets that only other nodes check, each with its checkers. */
     Map<ProxyTarget, Set<NodeId>> elsewhere() {
         return elsewhere;
     }
 
-    /** Whether a living peer checks a target. True if that is unknown, as for peers that do not divide their checks. */
+    /** Whether a live peer checks a target. True if unknown, as for peers that do not divide their checks. */
     boolean mayCheck(NodeId peer, ProxyTarget target) {
         Set<NodeId> nodes = nodes();
         return !checks.containsKey(target)

@@ -1,9 +1,9 @@
 package io.weir.cluster.facts;
 
 /**
- * Both clocks of a host, read at the same time.
+ * The two clocks of a host, read at the same time.
  *
- * @param now monotonic clock in milliseconds
- * @param wall wall clock in milliseconds since 1970; may jump
+ * @param now the monotonic clock, in milliseconds
+ * @param wall the wall clock, in milliseconds since 1970; it may jump
  */
 public record ClockReading(long now, long wall) {}

@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
-/** This node's decisions that are in effect, for peers with which it starts to share them. */
+/** Lists the decisions that are in effect on this node, for when it starts sharing them with peers. */
 final class CurrentDecisions {
 
     private CurrentDecisions() {}
@@ -46,7 +46,8 @@ final class CurrentDecisions {
             }
         });
         conditions.circuits().forEach((target, circuit) -> {
-            if (circuit instanceof Circuit.Open open && open.held()) { // failed checks may have opened the others
+            if (circuit instanceof Circuit.Open open
+                    && open.held()) { // other circuits may have been opened by failed checks
                 decisions.add(new Decision.Opened(target, true, open.why()));
             }
         });
@@ -60,8 +61,8 @@ final class CurrentDecisions {
     }
 
     /**
-     * Facts for what the operator decided while it was not shared. They are older than all others, so that they never revive what
-     * a peer has undone.
+     * Turns the operator's unshared decisions into facts. These get the oldest possible timestamp, so that they never
+     * revive a decision that a peer has undone.
      */
     static Map<FactKey, SharedFact> asOldestFacts(Conditions conditions, NodeId self) {
         HybridTime first = new HybridTime(0, 0, self);

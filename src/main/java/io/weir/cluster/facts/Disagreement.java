@@ -4,14 +4,14 @@ import io.weir.model.NodeId;
 import io.weir.policy.Decision;
 
 /**
- * A target whose checks have another result on a peer than on this node.
+ * A target whose health check has different results on this node and on a peer.
  *
  * @param here this node's result
- * @param there the peer's
+ * @param there the peer's result
  */
 public record Disagreement(Decision.Checked here, NodeId peer, Decision.Checked there) {
 
-    /** One line for the operator. */
+    /** A one-line description for the operator. */
     public String text(String peerName) {
         return "nodes disagree on target " + here.target() + ": it is " + words(here) + " here and " + words(there)
                 + " on "

@@ -31,7 +31,7 @@ final class DrainCounts {
 
     private final Map<ProxyTarget, Counts> targets = new TreeMap<>();
 
-    /** Follows the current drain of a target, and forgets the counts of an earlier one. */
+    /** Tracks the current drain of a target, and discards the counts of an earlier drain. */
     void follow(ProxyTarget target, Drain drain) {
         if (!drain.isDrained()) {
             targets.remove(target);
@@ -42,7 +42,7 @@ final class DrainCounts {
         }
     }
 
-    /** @return the count to send to the peers; empty if the target is not drained */
+    /** Sets this node's count, and returns the message for the peers; empty if the target is not drained. */
     Optional<Count> own(ProxyTarget target, long connections) {
         return Optional.ofNullable(targets.get(target)).map(counts -> {
             counts.own = Optional.of(connections);
@@ -58,7 +58,7 @@ final class DrainCounts {
                 && !Long.valueOf(count.connections()).equals(counts.peers.put(peer, count.connections()));
     }
 
-    /** All own counts. */
+    /** This node's counts for all drained targets. */
     List<Count> own() {
         return targets.entrySet().stream()
                 .flatMap(entry -> entry.getValue().own.stream()
@@ -66,11 +66,7 @@ final class DrainCounts {
                 .toList();
     }
 
-    /**
-     * Forgets a peer's counts: it is dead, or it restarted and counts again.
-     *
-     * @return the targets that it had counts for
-     */
+    /** Discards the counts of a peer that died or restarted, and returns the affected targets. */
     Set<ProxyTarget> forget(NodeId peer) {
         Set<ProxyTarget> forgotten = new TreeSet<>();
         targets.forEach((target, counts) -> {

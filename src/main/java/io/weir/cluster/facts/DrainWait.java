@@ -17,17 +17,17 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Tracks which nodes a drain waits for and how many connections each has left. Own counts are sent to the peers, and
- * theirs are received.
+ * Tracks which nodes a drain waits for and how many connections each has left. Sends this node's counts to the peers
+ * and receives theirs.
  *
- * <p>Connections of a dead or departed node are not over: living nodes claim them or receive their packets, and count
- * them only then. So the drain keeps waiting for that node's last count until this node holds none of its flows
- * unclaimed, and a while longer.
+ * <p>The connections of a dead or departed node are still open. Live nodes count them only after claiming them or
+ * receiving their packets. So a drain keeps that node's last count until this node has no unclaimed shadows of it, and
+ * for a hold time after that.
  */
 public final class DrainWait {
 
-    /** Longer than claims take to be reported, and longer than the nodes differ in declaring a node dead. */
-    static final long CLAIMED_MS = 10_000;
+    /** Minimum hold time. It covers the reporting of claims, and the spread in when nodes declare a peer dead. */
+    static final long MIN_HOLD_MS = 10_000;
 
     private boolean isShared;
     private final boolean isClaimed;
@@ -38,16 +38,16 @@ public final class DrainWait {
     /** The peers that are up, and whether each shares drains. */
     private final Map<NodeId, Boolean> living = new TreeMap<>();
 
-    /** Peers that shared drains and are gone, with the time until which drains wait for them. */
+    /** Dead or departed peers that shared drains, each with the time until which drains wait for it. */
     private final Map<NodeId, Long> departed = new TreeMap<>();
 
     private Set<NodeId> participants = Set.of();
-    private long holdMs = CLAIMED_MS;
+    private long holdMs = MIN_HOLD_MS;
     private Predicate<NodeId> isHeld = _ -> false;
 
     /**
      * @param isShared whether this node shares drains
-     * @param isClaimed whether other nodes claim the connections of a dead one
+     * @param isClaimed whether other nodes claim the connections of a dead node
      */
     DrainWait(boolean isShared, boolean isClaimed, FactNetwork network, FactListener listener) {
         this.isShared = isShared;
@@ -66,18 +66,18 @@ public final class DrainWait {
     }
 
     /**
-     * Sets how often nodes count their connections. Drains wait long enough for claimed connections to be counted once.
+     * Sets how often nodes count their connections. The hold time is long enough for claimed connections to be counted.
      */
     public void drainCountInterval(Duration interval) {
-        holdMs = Math.max(CLAIMED_MS, 2 * interval.toMillis());
+        holdMs = Math.max(MIN_HOLD_MS, 2 * interval.toMillis());
     }
 
-    /** @param held whether this node holds flows of a peer that no node is known to have claimed */
+    /** @param held tests whether this node has shadows of a peer that no node has claimed yet */
     public void unclaimedFlows(Predicate<NodeId> held) {
         isHeld = held;
     }
 
-    /** The drains of an earlier process waited for these peers. They are waited for until they are up again, or for a while. */
+    /** Restores the drains of an earlier process. They wait for its peers until these are up or the hold time ends. */
     void restore(Set<NodeId> peers, Conditions conditions, long now) {
         participants = peers;
         if (isShared) {
@@ -107,7 +107,7 @@ public final class DrainWait {
         gone(id, now + holdMs);
     }
 
-    /** The peer may return, so its connections stay reserved for it for a while. */
+    /** A peer that shut down cleanly may return, so its connections are claimed only after an additional delay. */
     void left(NodeId id, long now) {
         gone(id, now + Replication.ABSENCE.toMillis() + holdMs);
     }
@@ -139,8 +139,7 @@ public final class DrainWait {
     }
 
     /**
-     * Follows the current drain of a target. A node that has not configured the target has no connections to it, and
-     * reports zero.
+     * Tracks the current drain of a target. If the target is not configured here, this node reports zero connections.
      */
     void follow(ProxyTarget target, Drain drain, boolean isConfigured) {
         drainCounts.follow(target, drain);
@@ -149,7 +148,7 @@ public final class DrainWait {
         }
     }
 
-    /** This node's remaining connections to drained targets. */
+    /** Sets this node's remaining connections to drained targets, and sends them to the peers. */
     public void counted(Map<ProxyTarget, Long> remaining) {
         List<Count> counts = new ArrayList<>();
         new TreeMap<>(remaining)
@@ -160,7 +159,7 @@ public final class DrainWait {
         }
     }
 
-    /** A peer's remaining connections to drained targets. */
+    /** Records a peer's remaining connections to drained targets. */
     void received(NodeId from, List<Count> counts) {
         for (Count count : counts) {
             if (drainCounts.update(from, count)) {

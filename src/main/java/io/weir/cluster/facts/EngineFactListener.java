@@ -16,12 +16,11 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Passes the results of the fact exchange to the engine.
+ * Passes the results of the fact exchange to the engine and the health checks.
  *
- * @param self this node
- * @param names what people call each node
- * @param engine receives the events
- * @param checks this node's health checks
+ * @param names gives each node's display name
+ * @param engine receives the updates
+ * @param checks supplies this node's health checks
  */
 public record EngineFactListener(
         NodeId self, Function<NodeId, String> names, Consumer<ClusterUpdate> engine, Supplier<LocalChecks> checks)

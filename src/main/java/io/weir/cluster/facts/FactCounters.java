@@ -4,7 +4,7 @@ import io.weir.flow.Frames;
 import io.weir.policy.FactCounts;
 import java.util.function.Consumer;
 
-/** Counts the events of the fact exchange. Reads frames, because it also counts the malformed ones. */
+/** Counts the events of the fact exchange. It also parses frames, in order to count the malformed ones. */
 final class FactCounters {
 
     long said;

@@ -23,12 +23,12 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
 /**
- * Keeps the facts of all nodes equal: decides which facts hold here, and when the {@link FactSender} tells peers. Facts about
- * targets that are not configured here are kept for other nodes. Not thread-safe.
+ * Keeps the facts of all nodes equal. Decides which facts apply here and when the {@link FactSender} sends them. Facts
+ * about targets that are not configured here are kept for other nodes. Not thread-safe.
  */
 public final class FactExchange {
 
-    /** An answer that comes sooner may belong to an earlier digest. */
+    /** An answer that arrives within this time may belong to an earlier digest. */
     private static final long ANSWER_MS = 1_000;
 
     private final NodeId self;
@@ -45,10 +45,10 @@ public final class FactExchange {
     private final FactCounters counters = new FactCounters();
     private long nextExchange;
 
-    /** When a node that shares health again repeats its failed checks, at the earliest. */
+    /** The earliest time at which failed checks are reported again, after health sharing was switched back on. */
     private long repeatFailuresAt = Long.MAX_VALUE;
 
-    /** @param interval time between two digest comparisons */
+    /** @param interval the time between two digest comparisons */
     public FactExchange(
             NodeId self,
             Sync sync,
@@ -74,10 +74,10 @@ public final class FactExchange {
     }
 
     /**
-     * Takes what an earlier process has stored, before anything else. The facts keep their times, so what peers have decided
-     * since wins. The engine gets them with the first {@link #configured}.
+     * Restores the facts of an earlier process; call this first. They keep their timestamps, so later decisions of
+     * peers win. The engine receives them at the first call of {@link #configured}.
      *
-     * @param draining the peers that drains waited for
+     * @param draining the peers that drains were waiting for
      */
     public void restore(
             Map<FactKey, SharedFact> stored, Conditions conditions, Set<NodeId> draining, ClockReading clock) {
@@ -93,7 +93,7 @@ public final class FactExchange {
         drains.restore(draining, conditions, clock.now());
     }
 
-    /** The facts that must outlive this process. Health is checked again instead. */
+    /** The facts that must survive a restart. Health is not among them, because it is checked again. */
     public Map<FactKey, SharedFact> lasting() {
         return store.facts(key -> key.kind() != Kind.HEALTH && shared.contains(key.kind()));
     }
@@ -110,7 +110,7 @@ public final class FactExchange {
         peers.start(clock.now());
     }
 
-    /** Takes this node's decisions and shares those that are new to the cluster and of a shared kind. */
+    /** Shares those of this node's decisions that are new to the cluster and of a shared kind. */
     public void decided(List<Decision> decisions, ClockReading clock) {
         Set<FactKey> keys = new TreeSet<>();
         Map<FactKey, SharedFact> standing = new TreeMap<>();
@@ -124,10 +124,10 @@ public final class FactExchange {
             }
         }
         publish(keys, clock);
-        learned(standing); // also for facts that were not shared: the cluster's fact may differ from the decision
+        learned(standing); // including unchanged facts, because the cluster's fact may overrule the decision
     }
 
-    /** Shares the operator's overrides of health; an empty one is a release. */
+    /** Shares the operator's health overrides. An empty value releases an override. */
     public void forced(Map<ProxyTarget, Optional<Boolean>> overrides, ClockReading clock) {
         if (!shared.contains(Kind.FORCED)) {
             return;
@@ -142,16 +142,15 @@ public final class FactExchange {
         learned(facts); // replaces an older fact that may be on its way to the engine
     }
 
-    /** @return false if there is no room for a fact about a target that is not configured here */
+    /** Returns false if the target is not configured here and the store is full. */
     private boolean put(FactKey key, SharedFact fact, ClockReading clock) {
         return counters.count(store.put(key, fact, 0, clock.now())) != FactStore.Outcome.NO_ROOM;
     }
 
     /**
-     * Shares an operator's decision. It overrides all facts and checks, on this node too.
+     * Shares an operator's decision, which overrides all facts and checks, including this node's.
      *
-     * @return false if this kind is not shared, or if there is no room for facts about targets that are not configured
-     *     here
+     * @return false if this kind is not shared, or if the target is not configured here and the store is full
      */
     public boolean broadcast(Decision decision, ClockReading clock) {
         FactKey key = new FactKey(decision.target(), decision.kind());
@@ -176,16 +175,16 @@ public final class FactExchange {
         return drains;
     }
 
-    /** Sets the checks of all configured targets, whichever node makes them. */
+    /** Sets the health checks of all configured targets, including those that peers run. */
     public void checks(Map<ProxyTarget, HealthCheck> all, ClockReading clock) {
         sendChecks(trust.setChecks(all), clock);
     }
 
     /**
-     * Changes the kinds of facts that are shared. Facts of a removed kind that came from peers no longer hold here. For
-     * an added kind, this node sends its decisions so far and takes over the facts of its peers.
+     * Changes which kinds of facts are shared. For a removed kind, the peers' facts no longer apply here. For an added
+     * kind, this node sends its current decisions and applies the peers' facts.
      *
-     * @param own this node's conditions; read after sharing has started, so that none is missed
+     * @param own supplies this node's conditions; read after sharing has started, so that no decision is missed
      */
     public void share(Sync sync, Supplier<Conditions> own, ClockReading clock) {
         SharedKinds.Change change = shared.update(sync);
@@ -228,10 +227,7 @@ public final class FactExchange {
         reportHealthy(clock);
     }
 
-    /**
-     * Whether healthy targets are reported too. Needed when checks are divided: the other nodes have no results of
-     * their own.
-     */
+    /** Whether healthy targets are reported too. That is needed if checks are divided and some nodes have no result. */
     private boolean reportsHealthy() {
         return trust.isShared() && peers.isReady();
     }
@@ -242,7 +238,7 @@ public final class FactExchange {
         }
     }
 
-    /** A peer is up, possibly after a restart. */
+    /** Adds a peer that joined or restarted. */
     public void up(NodeId id, ClockReading clock) {
         peers.up(id);
         trust.forget(id);
@@ -250,13 +246,13 @@ public final class FactExchange {
         drains.up(id);
     }
 
-    /** A peer died: check results may now contradict its facts, and other nodes claim its connections. */
+    /** Removes a dead peer. Check results may now overrule its facts, and other nodes claim its connections. */
     public void died(NodeId id, ClockReading clock) {
         drains.died(id, clock.now());
         gone(id);
     }
 
-    /** A peer left: as if it died, but other nodes claim its connections only if it does not return. */
+    /** Like {@link #died}, but the peer's connections are claimed only if it does not return. */
     public void left(NodeId id, ClockReading clock) {
         drains.left(id, clock.now());
         gone(id);
@@ -277,11 +273,11 @@ public final class FactExchange {
             store.sweep(clock.now());
             sender.askAny(clock);
             drains.repeat(target -> store.get(new FactKey(target, Kind.DRAIN)).isPresent(), store::isConfigured);
-            // repeats all facts: the engine may have missed some during a change of its configuration
+            // Repeat all facts, because the engine may have missed some during a configuration change.
             learned(store.configuredFacts(_ -> true));
         }
-        if (clock.now() >= repeatFailuresAt && peers.undrawn().isEmpty()) {
-            // Peers have overruled the failures whose gossip overtook the digest that says health is shared again.
+        if (clock.now() >= repeatFailuresAt && peers.unsynced().isEmpty()) {
+            // Peers overrule a failure whose gossip arrives before the digest that announces health sharing.
             repeatFailuresAt = Long.MAX_VALUE;
             decided(conflicts.overruledFailures(), clock);
         }
@@ -291,25 +287,17 @@ public final class FactExchange {
         }
     }
 
-    /**
-     * Compares digests with all peers now instead of with one at the next interval. Done when {@link #undrawn} is
-     * empty.
-     */
+    /** Compares digests with all peers now. The comparison is complete when {@link #undrawn} is empty. */
     public void exchangeWithAll(ClockReading clock) {
-        peers.resetDrawn();
+        peers.resetSynced();
         sender.askAll(clock);
     }
 
-    /** The peers that are up. */
     public Set<NodeId> peers() {
         return new TreeSet<>(peers.all());
     }
 
-    /**
-     * Takes a received gossip.
-     *
-     * @return false if the frame is malformed
-     */
+    /** Handles received gossip. Returns false if the frame is malformed. */
     public boolean gossiped(byte[] frame, ClockReading clock) {
         return counters.read(frame, content -> {
             if (content instanceof FactFrame.Facts facts) {
@@ -318,11 +306,7 @@ public final class FactExchange {
         });
     }
 
-    /**
-     * Takes a frame from a peer. Ignored if the peer is not up yet: it sends again.
-     *
-     * @return false if the frame is malformed
-     */
+    /** Handles a peer's frame; returns false if it is malformed. A peer that is not up yet is ignored and retries. */
     public boolean received(NodeId from, byte[] frame, ClockReading clock) {
         return counters.read(frame, content -> {
             if (peers.isUp(from)) {
@@ -387,19 +371,19 @@ public final class FactExchange {
     }
 
     /**
-     * Whether the facts of all peers were fetched once since the start, or there are no peers. Before that, the node
-     * does not know which targets are drained. Stays true.
+     * Whether the facts of all peers have been fetched once since the start, or no peer was found. Until then, the node
+     * does not know which targets are drained. Once true, it stays true.
      */
     public boolean isReady() {
         return peers.isReady();
     }
 
-    /** Peers whose facts were not fetched yet since they came up or since {@link #exchangeWithAll}. */
+    /** The peers whose facts have not been fetched since they came up, or since {@link #exchangeWithAll}. */
     public Set<NodeId> undrawn() {
-        return peers.undrawn();
+        return peers.unsynced();
     }
 
-    /** The targets whose checks have other results on peers than here. */
+    /** The targets whose health checks have different results here and on a peer. */
     public List<Disagreement> disagreements() {
         return conflicts.disagreements();
     }

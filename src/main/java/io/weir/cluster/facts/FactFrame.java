@@ -13,8 +13,8 @@ import java.util.stream.Collectors;
  *
  * <pre>
  * asks                              answers
- * DIGEST of all it knows        →
- *                               ←   FACTS in which it differs, WANTED what the other has of these, DONE
+ * DIGEST of all its facts       →
+ *                               ←   FACTS of the buckets that differ, WANTED for the same buckets, DONE
  * FACTS                         →
  * </pre>
  *
@@ -22,7 +22,6 @@ import java.util.stream.Collectors;
  */
 sealed interface FactFrame {
 
-    /** @param all the facts with their ages */
     record Facts(List<AgedFact> all) implements FactFrame {
         public Facts {
             all = List.copyOf(all);
@@ -30,25 +29,23 @@ sealed interface FactFrame {
     }
 
     /**
-     * A fact, and how long ago some node was known to have its target configured. Facts without such a node expire.
+     * A fact with its age. Facts about targets that no node has configured expire by this age.
      *
-     * @param ageMs 0 if the sender has the target configured
+     * @param ageMs the time since some node was known to have the target configured; 0 if the sender has
      */
     record AgedFact(FactKey key, SharedFact fact, long ageMs) {}
 
     /**
-     * @param buckets digest of all facts
-     * @param kinds kinds of facts that the sender shares
-     * @param checks fingerprint of the sender's health checks; nodes with the same one divide them. 0: the sender does
-     *     not divide its checks
-     * @param unconfirmed facts about targets that the sender has not configured; a receiver that has them configured
-     *     answers with these facts
+     * @param buckets the digest of all facts
+     * @param kinds the kinds of facts that the sender shares
+     * @param checks the fingerprint of the sender's health checks, or 0 if it does not divide them with other nodes
+     * @param unconfirmed facts about targets that the sender has not configured. A receiver that has them configured
+     *     answers with these facts, which resets their age
      */
     record Digest(Buckets buckets, Set<SharedFact.Kind> kinds, long checks, List<FactKey> unconfirmed)
             implements FactFrame {
         public Digest {
-            // Nodes of all versions read digests, and the earlier ones refuse a digest with a kind that they do not
-            // know.
+            // Earlier versions refuse a digest with a kind that they do not know.
             kinds = kinds.stream()
                     .filter(kind -> kind != SharedFact.Kind.FORCED)
                     .collect(Collectors.toUnmodifiableSet());
@@ -58,13 +55,13 @@ sealed interface FactFrame {
         }
     }
 
-    /** @param buckets a bit for each bucket whose facts are requested */
+    /** @param buckets a mask with one bit for each bucket whose facts are requested */
     record Wanted(long buckets) implements FactFrame {}
 
     /**
-     * The answer to a digest is complete.
+     * Ends the answer to a digest.
      *
-     * @param checks copied from that digest, because its sender's checks may have changed since
+     * @param checks copied from the digest, because its sender's checks may have changed since
      */
     record Done(long checks) implements FactFrame {}
 
@@ -78,6 +75,6 @@ sealed interface FactFrame {
         }
     }
 
-    /** @param drain start time of the drain, which identifies it */
+    /** @param drain the start time of the drain, which identifies it */
     record Count(ProxyTarget target, HybridTime drain, long connections) {}
 }

@@ -11,21 +11,21 @@ import java.util.Set;
 /** Receives the results of the fact exchange. Called from within {@link FactExchange}; must not block. */
 public interface FactListener {
 
-    /** Facts that hold now for configured targets, including this node's own. May repeat earlier ones. */
+    /** Reports the current facts about configured targets, including this node's own. Facts may be repeated. */
     void learned(Map<FactKey, SharedFact> facts);
 
-    /** The peers that drains wait for. */
+    /** Reports the peers that drains wait for. */
     void participants(Set<NodeId> peers);
 
-    /** The peers' remaining connections to a drained target, for this drain only. */
+    /** Reports the peers' remaining connections for one drain of a target. */
     void drainCounts(ProxyTarget target, HybridTime drain, Map<NodeId, Long> connections);
 
-    /** No living peer upholds that these targets are unhealthy: check them here again. */
+    /** Requests new checks of targets whose reported failure no live peer backs any more. */
     void recheck(Set<ProxyTarget> targets);
 
-    /** Facts of these kinds that came from peers no longer hold. */
+    /** Reports that the peers' facts of these kinds no longer apply. */
     void unshared(Set<Kind> kinds);
 
-    /** All targets that other nodes check instead of this one, with those nodes. Replaces the previous set. */
+    /** Reports all targets that only other nodes check, each with its checkers. Replaces the previous report. */
     void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets);
 }

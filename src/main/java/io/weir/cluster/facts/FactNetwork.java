@@ -3,17 +3,13 @@ package io.weir.cluster.facts;
 import io.weir.model.NodeId;
 import java.util.List;
 
-/** Port: sends frames to peers. No method blocks. */
+/** Sends frames to peers. No method blocks. */
 public interface FactNetwork {
 
-    /** Sends to all nodes. May arrive late, twice, in any order or not at all. */
+    /** Sends a frame to all nodes. It may arrive late, twice, out of order or not at all. */
     void gossip(byte[] frame);
 
-    /**
-     * Sends to one peer, in order.
-     *
-     * @return false if there is no room or no link
-     */
+    /** Sends a frame to one peer, in order. Returns false if the queue is full or there is no link. */
     boolean send(NodeId peer, byte[] frame);
 
     /** Stops at the first frame that is refused. The exchange repeats the rest later. */

@@ -10,8 +10,8 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * The peers that are up, and the state of the exchange with each: whether its facts were fetched, and whether it knows
- * what this node checks.
+ * The peers that are up, each with the state of its exchange: whether its facts have been fetched, and whether it knows
+ * this node's checks.
  */
 final class FactPeers {
 
@@ -19,7 +19,7 @@ final class FactPeers {
     private static final long ALONE_MS = 3_000;
 
     private static final class Peer {
-        private boolean drawn;
+        private boolean synced;
         private boolean informed;
         private long askedAt;
     }
@@ -37,14 +37,14 @@ final class FactPeers {
     }
 
     void updateReady(long now) {
-        ready |= peers.isEmpty() ? now - startedAt >= ALONE_MS : undrawn().isEmpty();
+        ready |= peers.isEmpty() ? now - startedAt >= ALONE_MS : unsynced().isEmpty();
     }
 
     boolean isReady() {
         return ready;
     }
 
-    /** A peer is up, possibly after a restart: its state begins from nothing. */
+    /** Adds a peer that joined or restarted, with a fresh state. */
     void up(NodeId id) {
         peers.put(id, new Peer());
     }
@@ -70,43 +70,43 @@ final class FactPeers {
     }
 
     /**
-     * The peer has sent all facts that this node lacked.
+     * Records that the peer has sent all facts that this node lacked.
      *
-     * @param isInformed whether the peer knows this node's current checks, not those of an earlier digest
+     * @param isInformed whether the peer answered a digest with this node's current checks, not an earlier one
      */
     void answered(NodeId id, boolean isInformed) {
         Optional.ofNullable(peers.get(id)).ifPresent(peer -> {
-            peer.drawn = true;
+            peer.synced = true;
             peer.informed |= isInformed;
         });
     }
 
-    /** Facts of all peers must be fetched again. */
-    void resetDrawn() {
-        peers.values().forEach(peer -> peer.drawn = false);
+    /** Marks the facts of all peers to be fetched again. */
+    void resetSynced() {
+        peers.values().forEach(peer -> peer.synced = false);
     }
 
-    /** All peers must learn this node's new checks. */
+    /** Marks all peers as not knowing this node's checks. */
     void resetInformed() {
         peers.values().forEach(peer -> peer.informed = false);
     }
 
-    /** Peers that have not answered for this long. */
-    Set<NodeId> silent(long now, long patienceMs) {
-        return those(peer -> !(peer.drawn && peer.informed) && now - peer.askedAt >= patienceMs);
+    /** The peers whose answer is still missing after the timeout. */
+    Set<NodeId> silent(long now, long timeoutMs) {
+        return matching(peer -> !(peer.synced && peer.informed) && now - peer.askedAt >= timeoutMs);
     }
 
-    Set<NodeId> undrawn() {
-        return those(peer -> !peer.drawn);
+    Set<NodeId> unsynced() {
+        return matching(peer -> !peer.synced);
     }
 
-    private Set<NodeId> those(Predicate<Peer> which) {
-        Set<NodeId> those = new TreeSet<>();
+    private Set<NodeId> matching(Predicate<Peer> which) {
+        Set<NodeId> matching = new TreeSet<>();
         peers.forEach((id, peer) -> {
             if (which.test(peer)) {
-                those.add(id);
+                matching.add(id);
             }
         });
-        return those;
+        return matching;
     }
 }

@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 
-/** Reads frames of {@link FactWriter} and rejects everything else, including unread bytes at the end. */
+/** Parses the frames of {@link FactWriter} and rejects everything else, including trailing bytes. */
 final class FactReader {
 
     private static final SharedFact.Kind[] KINDS = SharedFact.Kind.values();
@@ -32,7 +32,7 @@ final class FactReader {
         this.in = in;
     }
 
-    /** Whether a node of another version wrote the frame. Such frames are counted apart from malformed ones. */
+    /** Whether the frame has an unknown version. Such frames are counted separately from malformed ones. */
     static boolean isOfAnotherVersion(byte[] frame) {
         return frame.length > 0 && !isKnown(frame[0]);
     }

@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 
-/** Sends facts to peers. A node's own are gossiped and also sent directly. Lost ones are found by comparing digests. */
+/**
+ * Sends facts to peers. This node's own facts are both gossiped and sent directly. Lost facts are found by comparing
+ * digests.
+ */
 record FactSender(
         FactNetwork network,
         RandomGenerator random,
@@ -17,13 +20,13 @@ record FactSender(
         HealthTrust trust,
         FactCounters counters) {
 
-    /** Size of a gossip. It is repeated to many nodes, so more facts go into the next one. */
+    /** Maximum size of a gossip frame, kept small because gossip is repeated to many nodes. */
     private static final int GOSSIP_BYTES = 8_000;
 
     /** With more peers than this, facts are only gossiped: sending to each peer costs too much. */
     private static final int DIRECT_SEND_LIMIT = 16;
 
-    /** How often a peer that has not sent its facts yet is asked again. */
+    /** The interval at which the digest is resent to a peer that has not answered. */
     private static final long RETRY_MS = 1_000;
 
     void spread(Set<FactKey> keys, ClockReading clock) {

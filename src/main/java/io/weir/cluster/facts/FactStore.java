@@ -15,14 +15,16 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * All facts that this node knows. Facts about configured targets stay. Others are kept for the peers for a while,
- * because configurations differ during a rollout. Each fact travels with its age: the time since some node was known to
- * have the target configured. After {@link #staleMs} a fact is no longer shared, so that nodes that have forgotten it
- * do not get it back. After twice that time it is deleted.
+ * All facts that this node knows. Facts about configured targets are kept indefinitely. Other facts are kept for the
+ * peers for a while, because configurations differ during a rollout.
+ *
+ * <p>Each fact is sent with its age: the time since some node was known to have the target configured. After {@link
+ * #staleMs} a fact is no longer sent, so that nodes that have deleted it do not get it back. After twice that time it
+ * is deleted.
  */
 final class FactStore {
 
-    /** The largest number of facts about targets that are not configured here. */
+    /** Maximum number of facts about targets that are not configured here. */
     static final int UNCONFIGURED_LIMIT = 4096;
 
     private static final int STALE_AFTER = 6;
@@ -55,7 +57,7 @@ final class FactStore {
     private Set<ProxyTarget> configured = Set.of();
     private int unconfigured;
 
-    /** @param interval time between two exchanges with peers, the unit of ages */
+    /** @param interval the time between two digest comparisons; facts expire after multiples of it */
     FactStore(Duration interval) {
         this.interval = interval.toMillis();
     }
@@ -76,7 +78,7 @@ final class FactStore {
         return configured.contains(target);
     }
 
-    /** @param ageMs time since some node was known to have the target configured */
+    /** @param ageMs the time since some node was known to have the target configured */
     Outcome put(FactKey key, SharedFact fact, long ageMs, long now) {
         Entry entry = entries.get(key);
         boolean here = isConfigured(key.target());
@@ -106,7 +108,7 @@ final class FactStore {
         return isNew ? Outcome.CHANGED : Outcome.KNOWN;
     }
 
-    /** @return the facts about targets that are newly configured */
+    /** Sets the configured targets, and returns the facts about those that are new. */
     Map<FactKey, SharedFact> configured(Set<ProxyTarget> targets, long now) {
         Set<ProxyTarget> before = configured;
         configured = Set.copyOf(targets);
@@ -126,7 +128,7 @@ final class FactStore {
         return joined;
     }
 
-    /** Deletes facts whose targets no node has had configured for long. */
+    /** Deletes expired facts. */
     void sweep(long now) {
         for (Iterator<Map.Entry<FactKey, Entry>> all = entries.entrySet().iterator(); all.hasNext(); ) {
             Map.Entry<FactKey, Entry> next = all.next();
@@ -139,7 +141,7 @@ final class FactStore {
         }
     }
 
-    /** Facts that are ageing here: another node must confirm that it has the target configured. */
+    /** The facts that will expire unless another node confirms that it has their target configured. */
     List<FactKey> unconfirmed(long now) {
         return entries.entrySet().stream()
                 .filter(entry -> age(entry.getKey(), entry.getValue(), now) >= CONFIRM_AFTER * interval)
@@ -158,7 +160,7 @@ final class FactStore {
         return buckets.copy();
     }
 
-    /** The shared facts in these buckets. */
+    /** The unexpired facts in the buckets of the mask. */
     List<AgedFact> in(long mask, long now) {
         List<AgedFact> found = new ArrayList<>();
         entries.forEach((key, entry) -> {
@@ -169,7 +171,6 @@ final class FactStore {
         return found;
     }
 
-    /** Facts about configured targets. */
     Map<FactKey, SharedFact> configuredFacts(Predicate<FactKey> wanted) {
         return facts(key -> wanted.test(key) && isConfigured(key.target()));
     }

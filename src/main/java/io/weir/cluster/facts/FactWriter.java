@@ -17,10 +17,14 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
 /**
- * Writes frames, big-endian. A frame is version, type and body. A list is a count of two bytes and its members. A text
- * is its length in bytes and UTF-8. A time is milliseconds (8), counter (4) and the node's name. A target is the
- * proxy's name, the address (length 4 or 16 in 1 byte, then the bytes), the zone (empty for none) and the port (2).
- * {@link FactReader} reads it back.
+ * Writes the frames that {@link FactReader} reads. Numbers are big-endian, and sizes below are in bytes.
+ * <ul>
+ * <li>Frame: version (1), type (1) and body.
+ * <li>List: count (2) and the elements.
+ * <li>Text: length (1) and UTF-8.
+ * <li>Time: milliseconds (8), counter (4) and the node's name.
+ * <li>Target: the proxy's name, address length (1), address (4 or 16), zone (a text, may be empty) and port (2).
+ * </ul>
  */
 final class FactWriter {
 
@@ -28,12 +32,12 @@ final class FactWriter {
     static final int BASE_VERSION = 2;
 
     /**
-     * Version 3 adds forced health and differing results. Only the frames with these have it, so that nodes of version 2 drop
-     * those and read all others.
+     * Version 3 adds health overrides and RESULTS. Only frames with such content have this version, so that nodes of
+     * version 2 drop them and still read all other frames.
      */
     static final int EXTENDED_VERSION = 3;
 
-    /** The longest frame: links accept 64 KB. */
+    /** Maximum frame size in bytes, safely below 64 KB. */
     static final int LONGEST = 60_000;
 
     static final int FACTS = 1;
@@ -43,10 +47,10 @@ final class FactWriter {
     static final int COUNTS = 5;
     static final int RESULTS = 6;
 
-    /** Longest error or reason in bytes; the rest is cut off. */
+    /** Maximum length of an error or reason in bytes. Longer texts are truncated. */
     static final int LONGEST_TEXT = 240;
 
-    /** An upper bound for a list member: names of 64 bytes, an address with its zone, two times and a text. */
+    /** An upper bound for the size of a list element: names of 64 bytes, an address with zone, two times and a text. */
     private static final int LONGEST_MEMBER = 800;
 
     private static final int HEAD = 4;
@@ -57,17 +61,17 @@ final class FactWriter {
         this.out = ByteBuffer.allocate(capacity);
     }
 
-    /** Writes as many frames as needed, each at most slightly longer than {@code about}. */
-    static List<byte[]> facts(List<AgedFact> facts, int about) {
+    /** Writes as many frames as needed, each of at most maxBytes {@code maxBytes} bytes. */
+    static List<byte[]> facts(List<AgedFact> facts, int maxBytes) {
         Predicate<AgedFact> isForced = aged -> aged.fact() instanceof SharedFact.Forced;
         List<byte[]> frames =
-                list(FACTS, facts.stream().filter(isForced.negate()).toList(), about, FactWriter::agedFact);
-        list(FACTS, facts.stream().filter(isForced).toList(), about, FactWriter::agedFact)
+                list(FACTS, facts.stream().filter(isForced.negate()).toList(), maxBytes, FactWriter::agedFact);
+        list(FACTS, facts.stream().filter(isForced).toList(), maxBytes, FactWriter::agedFact)
                 .forEach(frame -> frames.add(withExtendedVersion(frame)));
         return frames;
     }
 
-    /** @param results at least one, and at most {@link HealthConflicts#LIMIT} */
+    /** @param results between 1 and {@link HealthConflicts#LIMIT} results */
     static byte[] results(List<Decision.Checked> results) {
         return withExtendedVersion(
                 list(RESULTS, results, LONGEST, FactWriter::result).getFirst());
@@ -126,14 +130,14 @@ final class FactWriter {
         return Buckets.fingerprint(writer.out.array(), writer.out.position());
     }
 
-    private static <M> List<byte[]> list(int type, List<M> members, int about, BiConsumer<FactWriter, M> write) {
+    private static <M> List<byte[]> list(int type, List<M> members, int maxBytes, BiConsumer<FactWriter, M> write) {
         List<byte[]> frames = new ArrayList<>();
         for (int next = 0; next < members.size(); ) {
-            int most = Math.min(about, HEAD + LONGEST_MEMBER * (members.size() - next));
+            int most = Math.min(maxBytes, HEAD + LONGEST_MEMBER * (members.size() - next));
             FactWriter writer = head(type, most + LONGEST_MEMBER);
             writer.out.putShort((short) 0);
             int first = next;
-            while (next < members.size() && writer.out.position() < about - LONGEST_MEMBER) {
+            while (next < members.size() && writer.out.position() < maxBytes - LONGEST_MEMBER) {
                 write.accept(writer, members.get(next++));
             }
             writer.out.putShort(HEAD - 2, (short) (next - first));
@@ -229,8 +233,8 @@ final class FactWriter {
     }
 
     /**
-     * Cuts a text to the length that is sent, in one line. It is stored in this form, so that all nodes have the same
-     * fact.
+     * Makes a text one line and truncates it to the length that is sent. Facts are stored in this form, so that they
+     * are equal on all nodes.
      */
     static String shortened(String text) {
         String line = text.codePoints()

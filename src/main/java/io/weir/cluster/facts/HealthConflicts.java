@@ -12,12 +12,13 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Finds the targets on whose health nodes disagree. The cluster has one fact about a target, so only a node with another result
- * notices. It sends such results to its peers each second, and a peer forgets them when they stop coming. They change no weight.
+ * Finds the targets on whose health nodes disagree. The cluster has only one fact about a target, so only a node with a
+ * different result notices. That node sends such results to its peers every second, and they expire when it stops. They
+ * do not affect weights.
  */
 final class HealthConflicts {
 
-    /** The most results that a node sends. They fit into one frame. */
+    /** Maximum number of results that a node sends. They fit into one frame. */
     static final int LIMIT = 64;
 
     private static final long INTERVAL_MS = 1_000;
@@ -30,7 +31,7 @@ final class HealthConflicts {
     private final HealthTrust trust;
     private final Map<NodeId, PeerReport> reports = new TreeMap<>();
 
-    /** Since when each of this node's results differs from the fact. */
+    /** For each target, since when this node's result has differed from the fact. */
     private Map<ProxyTarget, Long> since = Map.of();
 
     private List<Decision.Checked> own = List.of();
@@ -42,7 +43,7 @@ final class HealthConflicts {
         this.trust = trust;
     }
 
-    /** @return the frame to send to all peers, if one is due */
+    /** Returns the frame to send to all peers, if one is due. */
     Optional<byte[]> tick(long now) {
         if (now < nextAt) {
             return Optional.empty();
@@ -65,7 +66,7 @@ final class HealthConflicts {
         return own.isEmpty() ? Optional.empty() : Optional.of(FactWriter.results(own));
     }
 
-    /** This node's failed checks of targets that are healthy by the cluster's fact. */
+    /** This node's failed checks of targets that the cluster's fact calls healthy. */
     List<Decision> overruledFailures() {
         return local.results()
                 .filter(result -> !result.healthy() && conflictingFact(result).isPresent())
@@ -73,7 +74,7 @@ final class HealthConflicts {
                 .collect(Collectors.toList());
     }
 
-    /** The cluster's fact, if it is the result of a check and differs. */
+    /** The cluster's fact, if it comes from a health check and contradicts this result. */
     private Optional<SharedFact.Health> conflictingFact(Decision.Checked result) {
         return store.get(new FactKey(result.target(), SharedFact.Kind.HEALTH))
                 .map(SharedFact.Health.class::cast)
@@ -84,7 +85,7 @@ final class HealthConflicts {
         reports.put(peer, new PeerReport(results, now));
     }
 
-    /** One for each target. */
+    /** The current disagreements, at most one for each target. */
     List<Disagreement> disagreements() {
         Map<ProxyTarget, Disagreement> all = new TreeMap<>();
         reports.forEach((peer, last) -> last.results()

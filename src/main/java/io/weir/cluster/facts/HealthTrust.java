@@ -15,9 +15,9 @@ import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 
 /**
- * Decides which targets this node checks, and which health facts of peers it leaves standing. An "unhealthy" fact stands as long
- * as its author is alive and checks the target, because only then can the author withdraw it. Afterwards a node that finds the
- * target healthy replaces it. Facts set by an operator always stand.
+ * Decides which targets this node checks, and which health facts of peers it trusts. An "unhealthy" fact is trusted as
+ * long as its author is alive and checks the target, because only then can the author withdraw it. After that, any node
+ * that finds the target healthy replaces the fact. Facts set by an operator are always trusted.
  */
 final class HealthTrust {
 
@@ -28,7 +28,7 @@ final class HealthTrust {
     private final LocalDecisions local;
     private final FactListener listener;
 
-    /** Peers that do not share health. Their earlier health facts do not hold any more. */
+    /** The peers that do not share health. Their earlier health facts are no longer trusted. */
     private final Set<NodeId> notSharing = new TreeSet<>();
 
     HealthTrust(
@@ -46,14 +46,14 @@ final class HealthTrust {
         this.listener = listener;
     }
 
-    /** @return whether {@link #fingerprint} has changed, which peers must learn */
+    /** Returns whether {@link #fingerprint} has changed and must be sent to the peers. */
     boolean setChecks(Map<ProxyTarget, HealthCheck> checks) {
         boolean changed = assignment.setChecks(checks);
         reassign();
         return changed;
     }
 
-    /** @return whether {@link #fingerprint} has changed, which peers must learn */
+    /** Returns whether {@link #fingerprint} has changed and must be sent to the peers. */
     boolean setCheckers(OptionalInt checkers) {
         boolean changed = assignment.setCheckers(checkers);
         reassign();
@@ -73,7 +73,7 @@ final class HealthTrust {
         isHealthShared = health;
     }
 
-    /** A peer is up, possibly after a restart. It has not yet reported what it checks. */
+    /** Forgets what a peer has reported about its checks, because it died or restarted. */
     void forget(NodeId peer) {
         notSharing.remove(peer);
         assignment.forget(peer);
@@ -97,7 +97,6 @@ final class HealthTrust {
                 .collect(Collectors.toSet()));
     }
 
-    /** @param sharesHealth whether the peer shares health */
     void peerReported(NodeId peer, long fingerprint, boolean sharesHealth) {
         if (assignment.peerReported(peer, fingerprint)) {
             reassign();
@@ -116,12 +115,15 @@ final class HealthTrust {
         }
     }
 
-    /** Whether a decision may become a fact. The results for targets that are the share of other nodes stay here. */
+    /** Whether a decision may become a fact. Results for targets that are assigned to other nodes are not shared. */
     boolean mayShare(Decision decision) {
         return !(decision instanceof Decision.Checked && assignment.elsewhere().containsKey(decision.target()));
     }
 
-    /** How much later than a peer this node may see a target recover, because their checks are not in step. */
+    /**
+     * The longest time by which this node may see a target recover later than a peer, because checks are not
+     * synchronized.
+     */
     long recoveryMs(ProxyTarget target) {
         return assignment
                 .check(target)
@@ -136,15 +138,21 @@ final class HealthTrust {
                 .orElse(0L);
     }
 
-    /** Whether a health fact holds against other check results, unless the other node has seen the target change. */
-    boolean isTrusted(SharedFact.Health said, ProxyTarget target) {
-        return said.byHand()
-                || peers.isUp(said.node())
-                        && !notSharing.contains(said.node())
-                        && assignment.mayCheck(said.node(), target);
+    /**
+     * Whether a health fact is trusted. A trusted fact is replaced only by a node that has seen the target's health
+     * change.
+     */
+    boolean isTrusted(SharedFact.Health fact, ProxyTarget target) {
+        return fact.byHand()
+                || peers.isUp(fact.node())
+                        && !notSharing.contains(fact.node())
+                        && assignment.mayCheck(fact.node(), target);
     }
 
-    /** Takes health facts that have changed. The engine has each reported failure checked, which makes this node's result old. */
+    /**
+     * Handles changed health facts. The engine has each reported failure checked again, so this node's healthy result
+     * for that target is discarded.
+     */
     void changed(Map<FactKey, SharedFact> facts) {
         recheckUntrusted(facts);
         local.forgetHealthy(failures(facts, (health, _) -> !health.byHand()));

@@ -8,7 +8,7 @@ import java.util.Set;
 /** Controls this node's own health checks. Called from within {@link FactExchange}; must not block. */
 public interface LocalChecks {
 
-    /** A node without health checks. */
+    /** For a node without health checks. */
     LocalChecks NONE = new LocalChecks() {
         @Override
         public void checkAnew(Set<ProxyTarget> targets) {}
@@ -17,9 +17,11 @@ public interface LocalChecks {
         public void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {}
     };
 
-    /** Checks these targets again at once: the peer that reported them as unhealthy can no longer withdraw that. */
+    /**
+     * Checks these targets again at once, because the peer that reported them as unhealthy cannot withdraw its report.
+     */
     void checkAnew(Set<ProxyTarget> targets);
 
-    /** All targets that other nodes check instead of this one, with those nodes. */
+    /** Sets the targets that only other nodes check, each with its checkers. */
     void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets);
 }

@@ -23,8 +23,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Turns this node's decisions into facts with a timestamp, and leaves out those that tell peers nothing new. Remembers
- * the results of this node's own health checks.
+ * Turns this node's decisions into timestamped facts, and drops those that would change nothing. Remembers the results
+ * of this node's health checks.
  */
 final class LocalDecisions {
 
@@ -33,7 +33,7 @@ final class LocalDecisions {
     private final NodeId self;
     private HybridClock clock;
 
-    /** The latest result of each own health check. */
+    /** This node's latest check result for each target. */
     private final Map<ProxyTarget, Decision.Checked> ownChecks = new HashMap<>();
 
     LocalDecisions(NodeId self) {
@@ -45,7 +45,7 @@ final class LocalDecisions {
         clock = clock.heard(time, wall);
     }
 
-    /** Withdraws the health of targets that are no longer configured. */
+    /** The decisions that withdraw this node's results for targets that are no longer configured. */
     List<Decision> withdrawn(Predicate<ProxyTarget> gone) {
         return ownChecks.keySet().stream()
                 .filter(gone)
@@ -55,10 +55,11 @@ final class LocalDecisions {
     }
 
     /**
-     * @param current the fact that the cluster has now
-     * @param isTrusted whether a peer's health fact holds until a node has seen the target change
-     * @param reportsHealthy whether a healthy target is reported too if there is no fact about it
-     * @return empty if the decision changes nothing
+     * Turns a decision into a fact; empty if the decision changes nothing.
+     *
+     * @param current the cluster's current fact
+     * @param isTrusted see {@link HealthTrust#isTrusted}
+     * @param reportsHealthy whether to report a healthy target about which there is no fact yet
      */
     Optional<SharedFact> toFact(
             Decision decision,
@@ -91,8 +92,8 @@ final class LocalDecisions {
     }
 
     /**
-     * Whether a check result is worth sharing. A starting node finds healthy targets one by one; this is neither new
-     * nor a reason to doubt what a living peer has seen. A change that this node has seen itself is worth sharing, and
+     * Whether a check result is worth sharing. The first healthy results of a starting node are not: they are no reason
+     * to doubt a failure that a live peer has reported. A change that this node has seen itself is worth sharing, and
      * so is a result that contradicts a dead peer.
      */
     private boolean isWorthSharing(
@@ -113,15 +114,15 @@ final class LocalDecisions {
     }
 
     /**
-     * The first fact about a target. It is not upheld, so any node with another result overrides it: the target may
-     * have failed at the same time.
+     * The first "healthy" fact about a target. It is marked as not upheld, so that any node with a failed check
+     * overrides it: the target may have failed at the same moment.
      */
     private Health healthy(long wall) {
         clock = clock.ticked(wall);
         return new Health(true, "", false, clock.time());
     }
 
-    /** Own check results of targets that no fact is about. */
+    /** This node's check results for targets about which there is no fact. */
     List<Decision> unreported(FactStore store) {
         return ownChecks.values().stream()
                 .filter(found -> store.get(new FactKey(found.target(), SharedFact.Kind.HEALTH))
@@ -131,7 +132,7 @@ final class LocalDecisions {
                 .toList();
     }
 
-    /** Forgets all own check results: health is no longer shared. */
+    /** Forgets all check results, when health is no longer shared. */
     void clear() {
         ownChecks.clear();
     }
@@ -144,13 +145,13 @@ final class LocalDecisions {
         return ownChecks.values().stream();
     }
 
-    /** The fact for an override of health, with a timestamp after the current fact's. */
+    /** The fact for a health override, with a timestamp after that of the current fact. */
     SharedFact stampForced(Optional<Boolean> healthy, Optional<SharedFact> current, long wall) {
         clock = clock.ticked(wall);
         return new SharedFact.Forced(healthy, clock.after(current.map(SharedFact::at)));
     }
 
-    /** The fact for a decision, with a timestamp after the current fact's. */
+    /** The fact for a decision, with a timestamp after that of the current fact. */
     SharedFact stamp(Decision decision, Optional<SharedFact> current, long wall) {
         clock = clock.ticked(wall);
         HybridTime at = clock.after(current.map(SharedFact::at));
@@ -170,10 +171,10 @@ final class LocalDecisions {
         };
     }
 
-    /** The same for an operator's command, which overrides all checks. */
+    /** Like {@link #stamp}, for an operator's command, which overrides all checks. */
     SharedFact stampManual(Decision decision, Optional<SharedFact> current, long wall) {
-        SharedFact said = stamp(decision, current, wall);
-        return said instanceof Health health && health.upheld() ? health.saidByHand() : said;
+        SharedFact fact = stamp(decision, current, wall);
+        return fact instanceof Health health && health.upheld() ? health.saidByHand() : fact;
     }
 
     private static long epoch(Optional<SharedFact> current, long otherwise) {
@@ -185,10 +186,10 @@ final class LocalDecisions {
     }
 
     /**
-     * Forgets the own results that are healthy, for these targets. They are checked again before a peer's result is
+     * Discards this node's healthy results for these targets, so that they are checked again before a peer's report is
      * overruled.
      *
-     * @return these targets
+     * @return the targets whose result was discarded
      */
     Set<ProxyTarget> forgetHealthy(Set<ProxyTarget> unhealthy) {
         Set<ProxyTarget> doubted = new HashSet<>(unhealthy);
@@ -198,7 +199,7 @@ final class LocalDecisions {
         return doubted;
     }
 
-    /** Own check results that contradict facts that no node upholds. */
+    /** This node's failed checks that contradict facts which are not {@link Health#upheld}. */
     List<Decision> contradictions(Map<FactKey, SharedFact> facts) {
         List<Decision> contradictions = new ArrayList<>();
         facts.forEach((key, fact) -> {

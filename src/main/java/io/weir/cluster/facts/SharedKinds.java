@@ -10,12 +10,7 @@ final class SharedKinds {
 
     private Set<Kind> kinds;
 
-    /**
-     * The difference after a change of the settings.
-     *
-     * @param added kinds that are shared now and were not before
-     * @param removed kinds that were shared before and are not now
-     */
+    /** The kinds that a change of the settings adds and removes. */
     record Change(Set<Kind> added, Set<Kind> removed) {
 
         boolean isNone() {

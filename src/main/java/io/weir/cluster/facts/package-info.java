@@ -1,7 +1,8 @@
 /**
- * The facts that the nodes of a cluster share: health, circuits and drains of targets. These are state machines without
- * threads or sockets: time, frames and membership are their input, frames and events their output. Uses the model, the
- * policies, and how long replication reserves the flows of an absent node.
+ * The facts that the nodes of a cluster share: the health, circuits and drains of targets. The classes are state
+ * machines without threads or sockets. Their input is time, frames and membership, and their output is frames and
+ * events. Uses the model, the policies, the engine's events, and the frame parsing and absence timeout of {@code
+ * io.weir.flow}.
  */
 @org.jspecify.annotations.NullMarked
 package io.weir.cluster.facts;

@@ -46,8 +46,8 @@ final class AcceptedConnection {
         } catch (IllegalArgumentException malformed) {
             LOG.debug("cluster: a frame of {} is malformed", name(), malformed);
             refusals.add(LinkRefusal.MALFORMED, name());
-        } catch (RuntimeException ours) {
-            LOG.error("cluster: a frame of {} could not be worked on", name(), ours);
+        } catch (RuntimeException bug) {
+            LOG.error("cluster: a frame of {} could not be worked on", name(), bug);
         } finally {
             end();
             ended.countDown();
@@ -79,7 +79,7 @@ final class AcceptedConnection {
         Dialer.closeQuietly(channel);
     }
 
-    /** Closes the connection and waits until its last frame was handled. */
+    /** Closes the connection and waits until its last frame has been handled. */
     void endAndWait() {
         end();
         try {

@@ -69,7 +69,8 @@ final class Acceptor implements AutoCloseable {
     }
 
     /**
-     * Connections that waited in the kernel's queue before this node accepted any. Some callers have given up since.
+     * The connections that were already in the listen backlog before this node started accepting. Some have been
+     * abandoned.
      */
     private List<SocketChannel> queued() {
         List<SocketChannel> queued = new ArrayList<>();
@@ -98,7 +99,7 @@ final class Acceptor implements AutoCloseable {
         }
     }
 
-    /** Callers enter in the order of their arrival, which their threads do not keep: the oldest must go first. */
+    /** Registers the caller before starting its thread, so that callers are evicted in the order of their arrival. */
     private void receive(SocketChannel channel, boolean early) {
         try {
             InetAddress from = ((InetSocketAddress) channel.getRemoteAddress()).getAddress();
@@ -164,7 +165,7 @@ final class Acceptor implements AutoCloseable {
         Slot slot = new Slot(session.peer().boot(), session.kind());
         AcceptedConnection incoming = new AcceptedConnection(channel, session, context.handler(), context.refusals());
         Optional.ofNullable(connections.put(slot, incoming)).ifPresent(AcceptedConnection::endAndWait);
-        // Its key may have been removed during the handshake. From here on, restrict() would find the connection.
+        // The key may have been removed during the handshake. After this point, restrict() finds the connection.
         if (!context.security().get().allows(session)) {
             incoming.end();
         }
@@ -199,7 +200,7 @@ final class Acceptor implements AutoCloseable {
         });
     }
 
-    /** Frees the port before it returns: for that, the accepting thread must have ended. */
+    /** Waits for the accepting thread to end, so that the port is free when this returns. */
     @Override
     public void close() throws IOException {
         server.close();

@@ -31,12 +31,11 @@ final class ClusterKey {
         this.tags = derive(NOTHING, NOTHING, TAGS);
     }
 
-    /** Identifies the key in plain messages and logs. */
+    /** Identifies the key in unencrypted messages and in logs. */
     long id() {
         return id;
     }
 
-    /** The id as text. */
     String name() {
         return "%016x".formatted(id);
     }
@@ -44,7 +43,7 @@ final class ClusterKey {
     /**
      * Derives the key for one direction of one session (RFC 5869).
      *
-     * @param more another secret, without which the key cannot be derived; may be empty
+     * @param more additional secret input, such as that of a key exchange; may be empty
      */
     SecretKey derive(byte[] more, byte[] salt, byte[] purpose) {
         try {
@@ -61,7 +60,7 @@ final class ClusterKey {
         }
     }
 
-    /** Shows that the sender of a message has this key. */
+    /** An HMAC that proves that the sender of a message has this key. */
     byte[] tag(byte[] purpose, byte[] hash) {
         try {
             Mac mac = Mac.getInstance(HMAC);

@@ -2,7 +2,7 @@ package io.weir.cluster.link;
 
 import java.io.IOException;
 
-/** One of the two nodes has no use for the connection. Neither has done anything wrong. */
+/** One of the two nodes does not need the connection. This is not an error. */
 final class DeclinedLinkException extends IOException {
 
     private static final long serialVersionUID = 1;

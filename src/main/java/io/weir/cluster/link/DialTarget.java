@@ -4,23 +4,23 @@ import io.weir.model.NodeId;
 import java.util.Optional;
 
 /**
- * Whom a connection is opened to.
+ * The destination of an outgoing connection.
  *
- * @param node the node that must answer; empty: the one that has the address
+ * @param node the node that must answer; if empty, any node at the address
  */
 public record DialTarget(PeerAddress address, Optional<NodeId> node) {
 
-    /** The node at an address, such as a seed, whose name is not known. */
+    /** A destination whose node is not known, such as a seed. */
     public static DialTarget at(PeerAddress address) {
         return new DialTarget(address, Optional.empty());
     }
 
-    /** A node whose address is known. It may have been restarted since. */
+    /** A known node at its address. It may have restarted since. */
     public static DialTarget node(NodeId node, PeerAddress address) {
         return new DialTarget(address, Optional.of(node));
     }
 
-    /** For the log. */
+    /** Describes the destination for the log. */
     String text(LinkHandler names) {
         return node.map(id -> names.nameOf(id) + " at " + address).orElseGet(address::toString);
     }

@@ -6,7 +6,10 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** A connection that this node has opened to a peer, with the thread that reads the answers. Written by one thread. */
+/**
+ * A connection that this node has opened to a peer, with the thread that reads the peer's answers. Only one thread may
+ * write to it.
+ */
 final class DialedConnection implements AutoCloseable {
 
     private final SocketChannel channel;
@@ -36,8 +39,8 @@ final class DialedConnection implements AutoCloseable {
     }
 
     /**
-     * Sends the written frames. Also requests an answer if frames were sent since the last request and that was long
-     * enough ago.
+     * Flushes the written frames. Also sends a keepalive request if frames were written since the last request, and
+     * that was at least {@code everyMillis} ago.
      */
     void askAndFlush(long everyMillis) throws IOException {
         long now = System.nanoTime();
@@ -54,12 +57,12 @@ final class DialedConnection implements AutoCloseable {
         }
     }
 
-    /** Whether the peer has not answered a request for this long. */
+    /** Whether a keepalive request has been unanswered for this long. */
     boolean isSilent(long millis) {
         return waiting && System.nanoTime() - waitingSince > TimeUnit.MILLISECONDS.toNanos(millis);
     }
 
-    /** Ends the output and waits until the peer has read everything. */
+    /** Shuts down the output and waits until the peer has read everything. */
     void finish(long millis) throws IOException, InterruptedException {
         session.writer().flush();
         channel.shutdownOutput();

@@ -33,7 +33,7 @@ final class Dialer {
         return callee.text(context.handler());
     }
 
-    /** @throws IOException if the peer cannot be reached or fails the handshake; the latter is counted */
+    /** @throws IOException if the peer cannot be reached or fails the handshake. A failed handshake is counted */
     DialedConnection dial(DialTarget callee, LinkKind kind) throws IOException {
         PeerAddress address = callee.address();
         InetSocketAddress remote = address.resolve();
@@ -62,7 +62,9 @@ final class Dialer {
             return new DialedConnection(channel, context.admit(session, remote.getAddress()), context.refusals());
         } catch (RefusedLinkException refused) {
             closeQuietly(channel);
-            if (refused.refusal() != LinkRefusal.TRUNCATED) { // a peer that is stopping or full closes the connection
+            if (refused.refusal()
+                    != LinkRefusal
+                            .TRUNCATED) { // not counted: a peer that is stopping or overloaded closes the connection
                 context.refusals().add(refused.refusal(), refused.peer().orElse("the node at " + address));
             }
             throw refused;
@@ -74,7 +76,7 @@ final class Dialer {
         }
     }
 
-    /** The reason as text for the log. */
+    /** Describes a failure for the log. */
     static String why(IOException failed) {
         return switch (failed) {
             case ConnectException refused ->
@@ -88,7 +90,7 @@ final class Dialer {
         try {
             channel.close();
         } catch (IOException nothingToDo) {
-            // It is closed in any case.
+            // The channel is closed anyway.
         }
     }
 }

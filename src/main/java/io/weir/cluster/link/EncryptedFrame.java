@@ -1,8 +1,8 @@
 package io.weir.cluster.link;
 
 /**
- * A frame of a link. On the wire it is its length (4 bytes), then its type (1 byte), its content and a tag (16 bytes),
- * all encrypted. Without keys there is no tag.
+ * A frame of a link. On the wire, its length (4 bytes) is followed by the encrypted type (1 byte) and content, and an
+ * authentication tag (16 bytes). Links without keys have no encryption and no tag.
  */
 record EncryptedFrame(Type type, byte[] content) {
 
@@ -11,7 +11,7 @@ record EncryptedFrame(Type type, byte[] content) {
     enum Type {
         /** The sender's identity: the first frame in each direction. */
         IDENTITY,
-        /** Content for the part of the program that the link serves. */
+        /** Payload for the link's user. */
         DATA,
         /** Requests an {@link #ANSWER}, which shows that all earlier frames have arrived. */
         ASK,

@@ -8,7 +8,7 @@ import java.util.Optional;
 /** Reads frames from a stream and refuses malformed ones. Not thread-safe. */
 final class EncryptedFrameReader {
 
-    /** Number of earlier frames that a frame that cannot be decrypted is compared with, to recognise a replay. */
+    /** A frame that fails to decrypt is tried with this many earlier nonces, to detect a replay. */
     private static final int REMEMBERED = 64;
 
     private final InputStream in;
@@ -23,11 +23,11 @@ final class EncryptedFrameReader {
     }
 
     /**
-     * The next frame.
+     * Reads the next frame.
      *
-     * @param limit longest content in bytes
+     * @param limit the maximum content length in bytes
      * @return empty if the stream ends between two frames
-     * @throws RefusedLinkException if the frame must be refused
+     * @throws RefusedLinkException if the frame is invalid
      */
     Optional<EncryptedFrame> next(int limit) throws IOException {
         int read = in.readNBytes(head, 0, head.length);
@@ -37,12 +37,12 @@ final class EncryptedFrameReader {
         if (read < head.length) {
             throw new RefusedLinkException(LinkRefusal.TRUNCATED);
         }
-        int around = 1 + (seal.isPresent() ? SessionCipher.TAG_BYTES : 0);
+        int overhead = 1 + (seal.isPresent() ? SessionCipher.TAG_BYTES : 0);
         int length = ByteBuffer.wrap(head).getInt();
-        if (length < around) {
+        if (length < overhead) {
             throw new RefusedLinkException(LinkRefusal.MALFORMED);
         }
-        if (length - around > limit) {
+        if (length - overhead > limit) {
             throw new RefusedLinkException(LinkRefusal.OVERSIZED);
         }
         if (sealed.length < length) {
@@ -64,6 +64,6 @@ final class EncryptedFrameReader {
             throw new RefusedLinkException(LinkRefusal.WRONG_KEY);
         }
         throw new RefusedLinkException(
-                key.isAgain(sealed, length, REMEMBERED) ? LinkRefusal.REPLAYED : LinkRefusal.FORGED);
+                key.isReplay(sealed, length, REMEMBERED) ? LinkRefusal.REPLAYED : LinkRefusal.FORGED);
     }
 }

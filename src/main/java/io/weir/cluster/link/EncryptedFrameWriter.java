@@ -8,7 +8,7 @@ import java.util.Optional;
 /** Writes frames to a stream, encrypted if there is a key. Not thread-safe. */
 final class EncryptedFrameWriter {
 
-    private static final int AROUND = Integer.BYTES + 1 + SessionCipher.TAG_BYTES;
+    private static final int OVERHEAD = Integer.BYTES + 1 + SessionCipher.TAG_BYTES;
 
     private final OutputStream out;
     private final Optional<SessionCipher> seal;
@@ -21,8 +21,8 @@ final class EncryptedFrameWriter {
 
     void write(EncryptedFrame frame) throws IOException {
         byte[] content = frame.content();
-        if (buffer.length < content.length + AROUND) {
-            buffer = new byte[content.length + AROUND];
+        if (buffer.length < content.length + OVERHEAD) {
+            buffer = new byte[content.length + OVERHEAD];
         }
         byte type = (byte) frame.type().ordinal();
         int length = seal.isPresent() ? seal.get().seal(type, content, buffer, Integer.BYTES) : plain(type, content);

@@ -49,10 +49,10 @@ final class EphemeralKey {
     }
 
     /**
-     * The secret that both sides compute.
+     * Computes the shared secret.
      *
-     * @throws RefusedLinkException if the other side's key is no number below the prime, or if the secret would be zero
-     *     whatever this side's key is
+     * @throws RefusedLinkException if the peer's key is not below the prime, or is a point of small order, which would
+     *     make the secret zero
      */
     byte[] agree(byte[] other) throws RefusedLinkException {
         BigInteger coordinate = coordinate(other);

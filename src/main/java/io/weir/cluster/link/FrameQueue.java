@@ -5,10 +5,10 @@ import java.util.Deque;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** The frames that wait for their connection, limited in bytes. */
+/** A queue of outgoing frames, limited in bytes. */
 final class FrameQueue {
 
-    /** Memory that a frame needs besides its bytes, so that many empty frames are limited too. */
+    /** The memory that a frame needs in addition to its bytes. It also limits the number of empty frames. */
     private static final int OVERHEAD = 32;
 
     private final int capacity;
@@ -32,7 +32,7 @@ final class FrameQueue {
         return true;
     }
 
-    /** The next frame; empty after this time without one, or after {@link #wakeUp}. */
+    /** Removes the next frame. Empty after the timeout, or after {@link #wakeUp}. */
     synchronized Optional<byte[]> take(long millis) throws InterruptedException {
         if (!await(millis)) {
             return Optional.empty();
@@ -52,13 +52,11 @@ final class FrameQueue {
         return !frames.isEmpty();
     }
 
-    /** Wakes the waiting thread. */
     synchronized void wakeUp() {
         woken = true;
         notifyAll();
     }
 
-    /** Drops all frames. */
     synchronized void clear() {
         frames.clear();
         bytes = 0;

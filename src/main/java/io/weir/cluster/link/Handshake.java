@@ -15,12 +15,12 @@ import java.util.function.UnaryOperator;
  * caller    {@link Hello}: kind, ids of its keys, a nonce            in the clear
  * called    {@link Reply}: id of the chosen key, a nonce             in the clear
  *           {@link KeyExchange}, in both directions                  authenticated
- * called    {@link Identity}                                         sealed
- * caller    {@link Identity}                                         sealed, as all that follows
+ * called    {@link Identity}                                         encrypted
+ * caller    {@link Identity}                                         encrypted, like all later frames
  * </pre>
  *
  * <p>Each direction has its own key, derived by HKDF from the shared key and the secret of the key exchange, with the
- * hash of all plain messages as salt. So a node that can seal frames has the shared key, has seen both nonces and the
+ * hash of all unencrypted messages as salt. So a node that can encrypt frames has the shared key, has seen both nonces and the
  * same messages. A session cannot be replayed or reflected, and nobody can make two nodes choose another key or an older
  * version.
  *
@@ -29,7 +29,7 @@ import java.util.function.UnaryOperator;
  */
 final class Handshake {
 
-    /** More than any identity needs; a longer frame is refused before the peer is authenticated. */
+    /** The limit for the first frame, before the peer is authenticated. It is more than any identity needs. */
     private static final int IDENTITY_BYTES = 1024;
 
     private final Identity self;
@@ -38,7 +38,7 @@ final class Handshake {
     private final SecureRandom random;
     private final Supplier<EphemeralKey> ephemeralKeys;
 
-    /** Ends the handshake with a node that the caller does not want. */
+    /** Throws to abort the handshake if the wrong node has answered. */
     interface AnswerCheck {
         void require(Identity answering) throws IOException;
     }
@@ -57,16 +57,16 @@ final class Handshake {
     }
 
     /**
-     * The side that opened the connection. A node that the check refuses gets no identity.
+     * Runs the handshake on the side that opened the connection. This node's identity is sent only if the check passes.
      *
-     * @throws RefusedLinkException if the peer fails the handshake; {@link LinkRefusal#NO_KEY} also if the peer has
-     *     none of our keys
+     * @throws RefusedLinkException if the peer fails the handshake, with {@link LinkRefusal#NO_KEY} if it has none of
+     *     this node's keys
      */
     Session call(LinkKind kind, AnswerCheck check, InputStream in, OutputStream out) throws IOException {
         return call(kind, check, _ -> self, in, out);
     }
 
-    /** @param introduction makes the caller's identity from that of the node that has answered */
+    /** @param introduction makes the caller's identity, given the identity of the node that answered */
     Session call(
             LinkKind kind, AnswerCheck check, UnaryOperator<Identity> introduction, InputStream in, OutputStream out)
             throws IOException {
@@ -98,12 +98,12 @@ final class Handshake {
     }
 
     /**
-     * The side that accepted the connection.
+     * Runs the handshake on the side that accepted the connection.
      *
-     * @param nonces nonces of earlier callers, which must not be repeated
-     * @param proved called when the caller has shown that it has the key, if its handshake goes on then
+     * @param nonces the nonces of earlier callers, to detect replays
+     * @param proved called during the key exchange, as soon as the caller has proved that it has the key
      * @throws RefusedLinkException if the caller fails the handshake
-     * @throws DeclinedLinkException if the caller has our key and wanted another node
+     * @throws DeclinedLinkException if the caller has the key but wanted another node
      */
     Session answer(RecentNonces nonces, Runnable proved, InputStream in, OutputStream out) throws IOException {
         Hello hello = Hello.read(in);
@@ -131,7 +131,8 @@ final class Handshake {
         writer.write(new EncryptedFrame(EncryptedFrame.Type.IDENTITY, self.bytes()));
         writer.flush();
         Optional<EncryptedFrame> frame = reader.next(IDENTITY_BYTES);
-        if (frame.isEmpty() && hello.version() > Hello.FIRST) { // with keys, it has shown by now that it has ours
+        if (frame.isEmpty()
+                && hello.version() > Hello.FIRST) { // if there are keys, the caller has already proved that it has one
             throw new DeclinedLinkException("the caller wanted another node");
         }
         return new Session(hello.kind(), identity(frame), reply.key(), keys.forwardSecret(), reader, writer);
@@ -143,7 +144,7 @@ final class Handshake {
         return new RefusedLinkException(why);
     }
 
-    /** Empty for a session of version 1. */
+    /** The key exchange; empty for a session of version 1. */
     private Optional<KeyExchange> exchange(
             Optional<ClusterKey> key, Hello hello, Reply reply, InputStream in, OutputStream out)
             throws RefusedLinkException {

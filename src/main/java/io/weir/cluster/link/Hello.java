@@ -10,19 +10,18 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * The caller's first message, in the clear: {@code WEIR}, 1 (1 byte), kind (1), number of keys (1), a nonce (32), and the
- * ids of its keys (8 each), the preferred one first. Without keys, the connection is not encrypted.
+ * The caller's first message, unencrypted: {@code WEIR}, the number 1 (1 byte), link kind (1), number of keys (1), a
+ * nonce (32), and the key ids (8 each) in order of preference. Without keys, the connection is not encrypted.
  *
- * <p>All versions send this message. Version 1 refuses any other, but does not look at its nonce. So the newest version
- * that the caller speaks is written there: the nonce of version 1 is random, that of later ones ends with
- * {@code version} and the number (1 byte). The called node answers with the newest version that both speak.
+ * <p>All versions send this format, because version 1 refuses any other. Version 1 does not interpret the nonce, so
+ * later callers announce their newest version there: the nonce ends with the text {@code version} and the number (1
+ * byte). The called node answers with the newest version that both support.
  */
 record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
 
     static final byte[] MAGIC = ClusterKey.ascii("WEIR");
     static final int NONCE_BYTES = 32;
 
-    /** The first version. */
     static final byte FIRST = 1;
 
     /** From this version on, sessions have {@link KeyExchange forward secrecy}. */
@@ -44,7 +43,7 @@ record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
                 kind, nonce, keyring.keys().stream().map(ClusterKey::id).toList());
     }
 
-    /** The newest version that both nodes speak. */
+    /** The newest version that both nodes support. */
     byte version() {
         int mark = NONCE_BYTES - MARK.length - 1;
         boolean isMarked = Arrays.equals(nonce, mark, NONCE_BYTES - 1, MARK, 0, MARK.length);
@@ -59,7 +58,7 @@ record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
         return bytes.array();
     }
 
-    /** @throws RefusedLinkException if it is malformed */
+    /** @throws RefusedLinkException if the message is malformed */
     static Hello read(InputStream in) throws IOException {
         ByteBuffer fixed = exactly(in, MAGIC.length + 1);
         if (version(fixed) != FIRST) {

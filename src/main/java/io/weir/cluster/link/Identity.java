@@ -16,22 +16,20 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
- * A node's identity, sent encrypted at the beginning of a link. Later versions may append fields: what follows the known
- * ones is ignored.
+ * A node's identity, sent encrypted at the start of a link. Later versions may append fields, so trailing bytes are
+ * ignored. The booleans are bits of a capability byte that the first version lacks. All eight bits are in use.
  *
- * @param node id of the node
  * @param boot a new id for each start of the process
- * @param address address where peers reach it
- * @param age time since its start; an age and no timestamp, because the clocks of hosts differ
- * @param holdsSplices whether it reads frames with spliced flows. Sent as the lowest bit of a byte that earlier versions lack
- * @param hostName what people call a node whose id is generated. Follows that byte if its second bit is set. A name that is not
- *     fit for a log or a terminal is left out
- * @param holdsSources whether it reads frames with flows whose source is translated: the third bit of that byte
- * @param holdsDirect whether it reads frames with flows of direct server return: the fourth bit
- * @param standing at the moment of the handshake
- * @param holdsPersistence whether it reads frames with stored clients: the seventh bit
- * @param readsCloseFlags whether it reads frames with the FINs and RSTs of flows: the eighth bit, so the next
- *     ability needs another byte
+ * @param address the address where peers reach the node
+ * @param age the time since the node started. It is not a timestamp, because the clocks of hosts differ
+ * @param holdsSplices whether the node can read spliced flows (bit 0)
+ * @param hostName the display name of a node with a generated id. It follows the capability byte if bit 1 is set. A
+ *     name that is unsafe for a log or a terminal is dropped
+ * @param holdsSources whether the node can read flows with a translated source (bit 2)
+ * @param holdsDirect whether the node can read flows with direct server return (bit 3)
+ * @param standing the node's readiness at the time of the handshake
+ * @param holdsPersistence whether the node can read stored persistence entries (bit 6)
+ * @param readsCloseFlags whether the node can read the FIN and RST flags of flows (bit 7)
  */
 public record Identity(
         NodeId node,
@@ -47,18 +45,18 @@ public record Identity(
         boolean readsCloseFlags) {
 
     /**
-     * What a caller may want to know before it hands VIPs over or takes them.
+     * A node's readiness, which a caller checks before it hands over or takes VIPs. If bit 5 of the capability byte is
+     * set, the two lists end the identity, each preceded by its length (1 byte).
      *
-     * @param isOut whether the node could take no VIP: the fifth bit
-     * @param owners the {@link #mark} of each node whose connections it holds
-     * @param incomplete the same for the living nodes of whose connections it lacks some. If the sixth bit is set, both lists come last,
-     *     each after its length (1)
+     * @param isOut whether the node is unable to take a VIP (bit 4)
+     * @param owners the {@link #mark} of each node whose connections this node has replicated
+     * @param incomplete the {@link #mark} of each live node whose connections are not fully replicated here
      */
     public record Standing(boolean isOut, List<Integer> owners, List<Integer> incomplete) {
 
         public static final Standing UNKNOWN = new Standing(false, List.of(), List.of());
 
-        /** So many fit the frame that earlier versions accept. */
+        /** The limit for each list, so that the identity fits into the frame size that earlier versions accept. */
         private static final int MOST_MARKS = 64;
 
         public Standing {
@@ -90,7 +88,7 @@ public record Identity(
         hostName = hostName.filter(HOST_NAME.asMatchPredicate());
     }
 
-    /** A node of this version that goes by its id. */
+    /** A node of this version, without a host name or a standing. */
     public Identity(NodeId node, UUID boot, PeerAddress address, Duration age) {
         this(node, boot, address, age, Optional.empty(), Standing.UNKNOWN);
     }
@@ -101,12 +99,12 @@ public record Identity(
         this(node, boot, address, age, true, hostName, true, true, standing, true, true);
     }
 
-    /** Stored clients and {@link LinkKind#CONFIG} came with the same version, and share a bit. */
+    /** Stored persistence and {@link LinkKind#CONFIG} were added in the same version, and share a bit. */
     public boolean takesConfigLinks() {
         return holdsPersistence;
     }
 
-    /** Its host name, else its id. */
+    /** The node's host name, or else its id. */
     public String name() {
         return hostName.orElseGet(node::name);
     }

@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Lets a new node fetch the cluster's keys. A token is a key of its own for the usual handshake, so the two ends prove it to each other and
- * have forward secrecy. It works once, and a session with it gets one frame and nothing else.
+ * Lets a new node fetch the cluster's keys with a token. The token serves as the key of a normal handshake, which gives
+ * mutual authentication and forward secrecy. A token works once, and its session receives a single frame.
  */
 public final class Invitations {
 
@@ -22,7 +22,7 @@ public final class Invitations {
 
     private final Map<Long, Invitation> open = new ConcurrentHashMap<>();
 
-    /** Returns the token for which a caller gets these bytes. */
+    /** Creates a token with which a caller can fetch these bytes. */
     public String offer(byte[] welcome) {
         byte[] secret = new byte[ClusterKey.BYTES];
         new SecureRandom().nextBytes(secret);
@@ -36,7 +36,7 @@ public final class Invitations {
         return open.values().stream().map(Invitation::key).toList();
     }
 
-    /** Answers a caller who has a token. Returns whether it was still good. */
+    /** Sends the invitation's bytes to a caller with a token. Returns whether the token was still valid. */
     boolean redeem(Session session) throws IOException {
         Invitation invitation = session.forwardSecret() ? open.remove(session.key()) : null;
         if (invitation != null) {
@@ -47,9 +47,9 @@ public final class Invitations {
     }
 
     /**
-     * Calls a node with its token.
+     * Fetches an invitation's bytes from the node that issued the token.
      *
-     * @throws IllegalStateException with what to do
+     * @throws IllegalStateException if that fails, with advice for the operator
      */
     public static byte[] fetch(PeerAddress address, String token) {
         if (!token.matches("\\p{XDigit}{64}")) {

@@ -7,7 +7,7 @@ import java.security.MessageDigest;
 import java.util.function.Supplier;
 
 /**
- * What follows the greetings from version 2 on:
+ * The key exchange, which follows {@link Hello} and {@link Reply} from version 2 on:
  *
  * <pre>
  * called    a tag
@@ -17,10 +17,10 @@ import java.util.function.Supplier;
  *
  * <p>Each tag (32 bytes) is an HMAC by the shared key over all messages before it, which contain a nonce of the other
  * side. So each side knows that the other one has the shared key, and has it now, before it computes anything with
- * public keys: neither strangers nor recorded messages cause that work.
+ * public keys: neither unauthenticated callers nor replays cause that work.
  *
  * <p>The session's keys are derived from the shared key, the secret of the two X25519 keys and the hash of all messages.
- * The private keys are forgotten with the handshake; without one of them, recorded sessions cannot be decrypted.
+ * The private keys are discarded after the handshake; without one of them, recorded sessions cannot be decrypted.
  */
 final class KeyExchange {
 
@@ -47,7 +47,7 @@ final class KeyExchange {
         this.out = out;
     }
 
-    /** The side that opened the connection. */
+    /** Runs the exchange on the side that opened the connection. */
     SessionKeys call() throws IOException {
         readTag(GREETING);
         EphemeralKey own = ephemeralKeys.get();
@@ -57,9 +57,9 @@ final class KeyExchange {
     }
 
     /**
-     * The side that accepted the connection. What it has written still waits to be flushed.
+     * Runs the exchange on the side that accepted the connection. The last message is written but not flushed.
      *
-     * @param proved called when the caller has shown that it has the key
+     * @param proved called when the caller has proved that it has the key
      */
     SessionKeys answer(Runnable proved) throws IOException {
         writeTag(GREETING);

@@ -28,14 +28,14 @@ import java.util.stream.Stream;
  */
 public final class Keyring {
 
-    /** Largest number of keys. A longer list has keys that were never removed after a rotation. */
+    /** Maximum number of keys. More would mean that old keys were never removed after a rotation. */
     static final int MOST = 8;
 
     private static final int LONGEST_FILE = 64 << 10;
     private static final String ALLOWED =
             "a key is 32 bytes, as 44 characters of Base64 or 64 of hexadecimal; make one with"
                     + " 'openssl rand -base64 32'";
-    private static final Set<PosixFilePermission> STRANGERS = Set.of(
+    private static final Set<PosixFilePermission> WORLD_ACCESS = Set.of(
             PosixFilePermission.OTHERS_READ, PosixFilePermission.OTHERS_WRITE, PosixFilePermission.OTHERS_EXECUTE);
 
     private final List<ClusterKey> keys;
@@ -50,14 +50,14 @@ public final class Keyring {
     }
 
     /**
-     * Reads a file.
+     * Reads a keyring file.
      *
-     * @throws IllegalStateException if it cannot be used; the message has the path, the line and the reason
+     * @throws IllegalStateException if the file is unusable. The message has the path, the line and the reason
      */
     public static Keyring read(Path file) {
         String what = "the keyring " + file;
         try {
-            if (Files.getPosixFilePermissions(file).stream().anyMatch(STRANGERS::contains)) {
+            if (Files.getPosixFilePermissions(file).stream().anyMatch(WORLD_ACCESS::contains)) {
                 throw new IllegalStateException(what + " is open to everyone: chmod o= " + file);
             }
             if (Files.size(file) > LONGEST_FILE) {
@@ -73,7 +73,7 @@ public final class Keyring {
         }
     }
 
-    /** Comments can be in any encoding. */
+    /** Falls back to Latin-1, because comments may be in any encoding. */
     private static String text(byte[] file) {
         try {
             return SavedText.decode(file);
@@ -82,7 +82,7 @@ public final class Keyring {
         }
     }
 
-    /** @param what start of error messages */
+    /** @param what the name of the source, as the prefix of error messages */
     public static Keyring parse(String what, String text) {
         List<ClusterKey> keys = new ArrayList<>();
         String[] lines = text.split("\\R", -1);
@@ -109,7 +109,7 @@ public final class Keyring {
         return new Keyring(keys);
     }
 
-    /** Error messages never contain the text of the file. */
+    /** Parses a key. Errors carry no detail, so that no message can reveal the file's content. */
     private static Optional<ClusterKey> key(String line) {
         try {
             byte[] bytes = line.length() == 64
@@ -127,7 +127,7 @@ public final class Keyring {
         return keys.size();
     }
 
-    /** Ids of the keys in the order of the file, which do not reveal the keys. Empty without keys. */
+    /** The ids of the keys in file order, which do not reveal the keys. Empty without keys. */
     public Optional<String> names() {
         return Optional.of(keys.stream().map(ClusterKey::name).collect(Collectors.joining(", ")))
                 .filter(names -> !names.isEmpty());
@@ -137,7 +137,7 @@ public final class Keyring {
         return keys.isEmpty();
     }
 
-    /** In the order of the file. */
+    /** The keys in file order. */
     List<ClusterKey> keys() {
         return keys;
     }
@@ -150,8 +150,8 @@ public final class Keyring {
         return keys.stream().filter(key -> key.id() == id).findFirst();
     }
 
-    /** Whether it has the same keys in the same order. */
-    boolean prefersAs(Keyring other) {
+    /** Whether the other keyring has the same keys in the same order. */
+    boolean hasSameKeys(Keyring other) {
         return keys.stream()
                 .map(ClusterKey::id)
                 .toList()

@@ -8,12 +8,12 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Supplier;
 
 /**
- * What incoming and outgoing connections share.
+ * The state that incoming and outgoing connections share.
  *
- * @param self the current identity of this node
- * @param security the current keys and requirements
- * @param pending the incoming connections in their handshake
- * @param timer ends handshakes that take too long
+ * @param self supplies this node's current identity
+ * @param security supplies the current keys and requirements
+ * @param pending the incoming connections that are still in their handshake
+ * @param timer aborts handshakes that take too long
  */
 record LinkContext(
         Supplier<Identity> self,
@@ -24,7 +24,7 @@ record LinkContext(
         ScheduledExecutorService timer,
         SecureRandom random) {
 
-    /** Accepts a peer that has proved that it has our key, and remembers its address. */
+    /** Accepts an authenticated peer, and remembers its address. */
     Session admit(Session session, InetAddress from) throws IOException {
         if (session.peer().boot().equals(self.get().boot())) {
             throw new DeclinedLinkException("that is this node itself");
@@ -37,9 +37,9 @@ record LinkContext(
     }
 
     /**
-     * Checks that the called node has answered.
+     * Checks that the intended node has answered.
      *
-     * @throws RefusedLinkException if it is another one
+     * @throws RefusedLinkException if another node answered
      * @throws DeclinedLinkException if the connection is not needed
      */
     void requireCalled(DialTarget called, Identity answering) throws IOException {
@@ -60,7 +60,7 @@ record LinkContext(
         return handshake(List.of());
     }
 
-    /** @param tokens keys that a caller may use besides the cluster's */
+    /** @param tokens invitation keys that a caller may use in addition to the cluster's keys */
     Handshake handshake(List<ClusterKey> tokens) {
         LinkSecurity now = security.get();
         return new Handshake(

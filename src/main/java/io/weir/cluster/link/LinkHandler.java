@@ -2,7 +2,10 @@ package io.weir.cluster.link;
 
 import io.weir.model.NodeId;
 
-/** Handles what peers send. Called by the thread that reads the connection, so a slow handler slows the sender down. */
+/**
+ * Handles the frames that peers send. It is called by the connection's reader thread, so a slow handler slows the
+ * sender down.
+ */
 public interface LinkHandler {
 
     /**
@@ -12,33 +15,35 @@ public interface LinkHandler {
      */
     void frame(LinkKind kind, Identity peer, byte[] frame);
 
-    /** @return false to count and drop the peer's frames of this kind */
+    /** Whether to accept the peer's frames of this kind. Refused frames are counted and dropped. */
     default boolean accepts(LinkKind kind, Identity peer) {
         return true;
     }
 
-    /** What people call a node. */
+    /** A node's display name. */
     default String nameOf(NodeId node) {
         return node.name();
     }
 
-    /** What to do with a node that answers at an address. */
+    /** The verdict on a node that answers at a dialed address. */
     enum Answer {
         WANTED,
-        /** It is a member, and is reached at its own address. The connection is closed without a refusal. */
+        /**
+         * The node is a member and is reached at its advertised address. The connection is closed, but not counted as
+         * refused.
+         */
         MEMBER_ELSEWHERE,
-        /** The address is another member's. */
+        /** The address belongs to another member. */
         WRONG_NODE
     }
 
-    /** Called when a node, maybe this one itself, has answered at an address that was called without a node's name. */
+    /** Judges a node that answered at an address that was dialed without a node name. It may be this node itself. */
     default Answer answered(PeerAddress called, Identity answering) {
         return Answer.WANTED;
     }
 
     /**
-     * Called when a peer has proved that it has our key and has sent its identity, on incoming and outgoing
-     * connections.
+     * Called when an authenticated peer has sent its identity, on incoming and outgoing connections.
      *
      * @return false to refuse the connection
      */

@@ -2,15 +2,18 @@ package io.weir.cluster.link;
 
 import java.util.Optional;
 
-/** The traffic of a link. Each kind has its own connections, so that bulk data never delays a ping. */
+/** The kind of traffic on a link. Each kind has its own connections, so that bulk data never delays a ping. */
 public enum LinkKind {
     /** Membership and gossip. */
     CONTROL(1 << 20, 4 << 20),
-    /** Health, circuits and drains from node to node. */
+    /** Facts about health, circuits and drains. */
     FACTS(1 << 20, 4 << 20),
-    /** Flows, in bulk. */
+    /** Flow replication. */
     FLOWS(64 << 10, 4 << 20),
-    /** Whole configurations. Earlier versions count a call of this kind as malformed, see {@link Identity#takesConfigLinks}. */
+    /**
+     * Whole configurations. Earlier versions count such a connection as malformed; see {@link
+     * Identity#takesConfigLinks}.
+     */
     CONFIG(16 << 20, 32 << 20);
 
     private final int frameBytes;
@@ -21,12 +24,12 @@ public enum LinkKind {
         this.queueBytes = queueBytes;
     }
 
-    /** The longest frame, in bytes. */
+    /** The maximum frame size, in bytes. */
     public int frameBytes() {
         return frameBytes;
     }
 
-    /** Limit of the queue for one peer, in bytes. */
+    /** The size of the send queue for one peer, in bytes. */
     public int queueBytes() {
         return queueBytes;
     }

@@ -12,18 +12,18 @@ public enum LinkRefusal {
     TRUNCATED("ended in the middle of a frame"),
     /** The frame is longer than its kind allows. */
     OVERSIZED("announced a frame that is longer than allowed"),
-    /** A message was sent again, on this connection or on another one. */
+    /** A message was replayed, on this connection or on another. */
     REPLAYED("sent again what was sent before"),
     /** A frame of an authenticated connection cannot be decrypted. */
     FORGED("sent a frame that was changed on its way"),
-    /** Not a message of this protocol. */
+    /** The message is not part of this protocol. */
     MALFORMED("does not speak as a node does"),
-    /** A message of another version. */
+    /** The message has an unknown protocol version. */
     UNKNOWN_VERSION("speaks another version"),
     /** The peer has our key, but its version has no forward secrecy, and this node requires it. */
     NO_FORWARD_SECRECY(
             "speaks without forward secrecy", "upgrade it, or set :require-forward-secrecy false until then"),
-    /** Another node than the called one has answered. */
+    /** A different node answered than the one that was dialed. */
     WRONG_NODE(
             "is not the node that was called",
             "look for an address that two hosts have, or that a connection is redirected to"),
@@ -51,12 +51,12 @@ public enum LinkRefusal {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** What the peer did, as text for the log. */
+    /** Describes the peer's behavior for the log. */
     String words() {
         return words;
     }
 
-    /** What an operator can do, as text for the log; may be empty. */
+    /** Advice for the operator; may be empty. */
     String advice() {
         return advice;
     }

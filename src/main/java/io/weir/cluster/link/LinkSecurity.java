@@ -1,21 +1,21 @@
 package io.weir.cluster.link;
 
 /**
- * What links must fulfil.
+ * The security requirements of links.
  *
- * @param keyring the keys; without keys, connections are not encrypted
- * @param requireForwardSecrecy whether nodes of versions without forward secrecy are refused
+ * @param keyring the cluster's keys. Without keys, connections are not encrypted
+ * @param requireForwardSecrecy whether to refuse versions without forward secrecy
  */
 public record LinkSecurity(Keyring keyring, boolean requireForwardSecrecy) {
 
-    /** Whether a session may go on. */
+    /** Whether an existing session may continue. */
     boolean allows(Session session) {
         boolean hasKey = session.key() == 0 || keyring.byId(session.key()).isPresent();
         return hasKey && (session.forwardSecret() || !requireForwardSecrecy);
     }
 
-    /** Whether new sessions are made as with the other. */
+    /** Whether both settings produce the same kind of sessions. */
     boolean isSameAs(LinkSecurity other) {
-        return requireForwardSecrecy == other.requireForwardSecrecy && keyring.prefersAs(other.keyring);
+        return requireForwardSecrecy == other.requireForwardSecrecy && keyring.hasSameKeys(other.keyring);
     }
 }

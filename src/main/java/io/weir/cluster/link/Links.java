@@ -92,7 +92,6 @@ public final class Links implements AutoCloseable {
         }
     }
 
-    /** The port that it listens on. */
     public int port() throws IOException {
         return ((InetSocketAddress) server.getLocalAddress()).getPort();
     }
@@ -117,32 +116,32 @@ public final class Links implements AutoCloseable {
                 }));
     }
 
-    /** Opens a link that stays connected until {@link #release}. */
+    /** Opens a link that reconnects until {@link #release} is called. */
     public OutgoingLink keep(DialTarget callee, LinkKind kind, OutgoingLink.Listener watcher) {
         OutgoingLink link = new OutgoingLink(callee, kind, true, dialer, watcher);
         kept.add(link);
         return link;
     }
 
-    /** Closes a link of {@link #keep}. */
+    /** Closes a link that was opened by {@link #keep}. */
     public void release(OutgoingLink link) {
         kept.remove(link);
         link.close();
     }
 
     /**
-     * Changes the keys and requirements. Connections are replaced if they are no longer allowed or if another key is
-     * preferred now. Queued frames are lost only if the peer does not fulfil the requirements.
+     * Changes the keys and requirements. Connections are replaced if they are no longer allowed, or if another key is
+     * now preferred. Queued frames are lost only if the peer does not meet the requirements.
      */
-    public void use(LinkSecurity young) {
-        LinkSecurity old = security.getAndSet(young);
-        if (!young.isSameAs(old)) {
+    public void use(LinkSecurity next) {
+        LinkSecurity old = security.getAndSet(next);
+        if (!next.isSameAs(old)) {
             outgoingLinks().forEach(OutgoingLink::reconnect);
-            acceptor.restrict(young);
+            acceptor.restrict(next);
         }
     }
 
-    /** The peers that speak a version without forward secrecy. */
+    /** The peers that run a version without forward secrecy. */
     public Set<NodeId> withoutForwardSecrecy() {
         return Stream.concat(
                         acceptor.withoutForwardSecrecy(),
@@ -157,7 +156,7 @@ public final class Links implements AutoCloseable {
         closeOnDemand((route, _) -> route.callee().address().equals(address));
     }
 
-    /** Why the last connection to an address failed; empty if it did not, or if nothing was sent lately. */
+    /** Why the last connection to an address failed. Empty if it succeeded, or if nothing was sent recently. */
     public Optional<String> failure(PeerAddress address, LinkKind kind) {
         return Optional.ofNullable(onDemand.get(new Route(DialTarget.at(address), kind)))
                 .flatMap(OutgoingLink::failure);
@@ -168,7 +167,7 @@ public final class Links implements AutoCloseable {
         return refusals.count(refusal);
     }
 
-    /** Number of incoming connections in their handshake. */
+    /** The number of incoming connections that are still in their handshake. */
     int waiting() {
         return pending.waiting();
     }

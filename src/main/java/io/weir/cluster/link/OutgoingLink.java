@@ -8,12 +8,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends frames of one kind to one address. Opens the connection, and opens it again when it breaks. Frames that are
- * queued at that time are lost; the sender learns this from {@link Listener#down}, or from a missing answer. Never
- * blocks the sender.
+ * Sends frames of one kind to one address, without ever blocking the sender. It connects, and reconnects when the
+ * connection breaks. Frames that are queued at that time are lost; the sender notices through {@link Listener#down} or
+ * a missing answer.
  *
- * <p>TCP would notice a vanished peer after minutes only. So the peer must answer a request that follows the frames,
- * sent at most twice a second. Without an answer for {@link #SILENCE_MILLIS} the connection is closed.
+ * <p>TCP would take minutes to notice a vanished peer. So frames are followed by a keepalive request, at most twice a
+ * second. If that is unanswered for {@link #SILENCE_MILLIS}, the connection is closed.
  */
 public final class OutgoingLink implements AutoCloseable {
 
@@ -21,19 +21,19 @@ public final class OutgoingLink implements AutoCloseable {
 
     static final long SILENCE_MILLIS = 3000;
 
-    /** Without frames there is nothing to do, so any long time will do. */
+    /** How long an idle link waits for a frame. The value is arbitrary. */
     private static final long IDLE_WAIT_MILLIS = TimeUnit.DAYS.toMillis(1);
 
     private static final long ASK_MILLIS = 500;
     private static final long FIRST_PAUSE_MILLIS = 100;
     private static final long LONGEST_PAUSE_MILLIS = 2000;
 
-    /** Receives the state of the connection. Called by one thread. */
+    /** Receives changes of the connection's state, always from the same thread. */
     public interface Listener {
         /** Frames are accepted from now on. */
         default void up(Identity peer) {}
 
-        /** Queued frames and frames on their way may be lost. */
+        /** Queued frames and frames in flight may have been lost. */
         default void down() {}
 
         /** The peer could not be reached or failed the handshake. */
@@ -56,8 +56,8 @@ public final class OutgoingLink implements AutoCloseable {
     private UUID boot = new UUID(0, 0);
 
     /**
-     * @param persistent whether it stays connected and accepts frames only while connected; otherwise it connects when
-     *     there is a frame
+     * @param persistent whether the link stays connected and accepts frames only while it is. Otherwise it connects on
+     *     demand
      */
     OutgoingLink(DialTarget callee, LinkKind kind, boolean persistent, Dialer dialer, Listener listener) {
         this.callee = callee;
@@ -71,7 +71,7 @@ public final class OutgoingLink implements AutoCloseable {
                 .start(this::run);
     }
 
-    /** @return false if the queue is full or the link is not connected; the frame is dropped */
+    /** Queues a frame. Returns false, and drops the frame, if the queue is full or a persistent link is down. */
     public boolean offer(byte[] frame) {
         if (frame.length > kind.frameBytes()) {
             throw new IllegalArgumentException(
@@ -86,7 +86,7 @@ public final class OutgoingLink implements AutoCloseable {
         return current.map(DialedConnection::session).map(Session::key);
     }
 
-    /** Whether the current connection lacks forward secrecy; then also its peer. */
+    /** The peer, if the current connection lacks forward secrecy. */
     Optional<Identity> withoutForwardSecrecy() {
         return current.map(DialedConnection::session)
                 .filter(Session::lacksForwardSecrecy)
@@ -103,7 +103,7 @@ public final class OutgoingLink implements AutoCloseable {
         return queue.isEmpty() && System.nanoTime() - usedNanos > TimeUnit.MILLISECONDS.toNanos(millis);
     }
 
-    /** Replaces the connection by one with the current keys, without losing frames. */
+    /** Replaces the connection with one that uses the current keys, without losing frames. */
     void reconnect() {
         reconnecting = true;
         queue.wakeUp();
@@ -133,24 +133,22 @@ public final class OutgoingLink implements AutoCloseable {
         }
     }
 
-    /** An internal error ends this connection only; the next one is opened as usual. */
+    /** Logs internal errors. They end only this connection, and the next one is opened as usual. */
     private boolean connectAndLog() throws InterruptedException {
         try {
             return connect();
-        } catch (RuntimeException ours) {
+        } catch (RuntimeException bug) {
             LOG.error(
                     "cluster: the {} link to {} is made anew after an error of this node's own",
                     kind,
                     dialer.nameOf(callee),
-                    ours);
+                    bug);
             return false;
         }
     }
 
     /**
-     * Runs one connection and its replacements until one breaks.
-     *
-     * @return whether any was established
+     * Runs a connection, and its replacements after key changes, until one breaks. Returns whether any was established.
      */
     private boolean connect() throws InterruptedException {
         boolean connected = false;
@@ -212,7 +210,7 @@ public final class OutgoingLink implements AutoCloseable {
         }
     }
 
-    /** Drops queued frames. */
+    /** Closes the link and drops queued frames. */
     @Override
     public void close() {
         closed = true;

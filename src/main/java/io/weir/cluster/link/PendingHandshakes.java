@@ -9,10 +9,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The incoming connections that have not completed their handshake, limited in number. A peer needs one round trip for
- * its handshake, so when the limit is reached, the oldest connection is closed. Known addresses of peers have their own
- * limit, so a flood from other addresses never closes a peer's connection. Callers that have shown that they have the key
- * are never closed for others.
+ * Limits the number of incoming connections that have not completed their handshake. A real peer finishes quickly, so
+ * the oldest connection is closed when the limit is reached. Known peer addresses have a separate limit, so a flood
+ * from other addresses never evicts a peer. Callers that have proved that they have the key are never evicted.
  */
 final class PendingHandshakes {
 
@@ -59,26 +58,26 @@ final class PendingHandshakes {
         return caller;
     }
 
-    /** Adds a caller and returns the one that must be closed for it. */
+    /** Adds a caller, and returns the caller that is evicted for it, if any. */
     private synchronized Optional<Caller> admit(Caller caller) {
-        Deque<Caller> room = peers.contains(caller.address) ? known : unknown;
-        Optional<Caller> tooMany = Optional.empty();
-        long neighbours = room.stream()
+        Deque<Caller> queue = peers.contains(caller.address) ? known : unknown;
+        Optional<Caller> evicted = Optional.empty();
+        long neighbours = queue.stream()
                 .filter(other -> other.address.equals(caller.address))
                 .count();
-        if (room == unknown && neighbours >= LIMIT_PER_ADDRESS) {
-            tooMany = room.stream()
+        if (queue == unknown && neighbours >= LIMIT_PER_ADDRESS) {
+            evicted = queue.stream()
                     .filter(other -> other.address.equals(caller.address))
                     .findFirst();
-        } else if (room.size() >= LIMIT) {
-            tooMany = Optional.of(room.getFirst());
+        } else if (queue.size() >= LIMIT) {
+            evicted = Optional.of(queue.getFirst());
         }
-        tooMany.ifPresent(room::remove);
-        room.addLast(caller);
-        return tooMany;
+        evicted.ifPresent(queue::remove);
+        queue.addLast(caller);
+        return evicted;
     }
 
-    /** A caller has shown that it has the key, but its handshake goes on. */
+    /** Exempts an authenticated caller from eviction for the rest of its handshake. */
     synchronized void prove(Caller caller) {
         if (unknown.remove(caller) || known.remove(caller)) {
             proven.add(caller);
@@ -98,7 +97,6 @@ final class PendingHandshakes {
         }
     }
 
-    /** Closes all. */
     synchronized void close() {
         unknown.forEach(caller -> caller.reject(LinkRefusal.TIMED_OUT));
         known.forEach(caller -> caller.reject(LinkRefusal.TIMED_OUT));

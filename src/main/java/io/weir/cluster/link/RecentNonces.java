@@ -6,8 +6,8 @@ import java.util.SequencedSet;
 import java.util.UUID;
 
 /**
- * The nonces of recent callers, to report a replayed handshake as such and not as a wrong key. Security does not depend
- * on it: each session also contains a nonce of the called node.
+ * The nonces of recent callers, so that a replayed handshake is reported as a replay and not as a wrong key. Security
+ * does not depend on this, because each session also uses a nonce of the called node.
  */
 final class RecentNonces {
 

@@ -3,7 +3,7 @@ package io.weir.cluster.link;
 import java.io.IOException;
 import java.util.Optional;
 
-/** The peer sent something that must be refused. Whoever reads the connection closes it. */
+/** The peer violated the protocol. The code that reads the connection must close it. */
 final class RefusedLinkException extends IOException {
 
     private static final long serialVersionUID = 1;
@@ -15,7 +15,7 @@ final class RefusedLinkException extends IOException {
         this(refusal, "");
     }
 
-    /** @param peer the peer as text for the log; empty if no more is known of it than its address */
+    /** @param peer describes the peer for the log; empty if only its address is known */
     RefusedLinkException(LinkRefusal refusal, String peer) {
         super(refusal.words());
         this.refusal = refusal;
@@ -32,6 +32,6 @@ final class RefusedLinkException extends IOException {
 
     @Override
     public synchronized Throwable fillInStackTrace() {
-        return this; // unknown callers can cause thousands of them
+        return this; // no stack trace, because unauthenticated callers can cause thousands of these
     }
 }

@@ -5,20 +5,22 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 
 /**
- * The answer to {@link Hello}, in the clear: {@code WEIR}, version (1 byte), a verdict (1), the id of the chosen key
- * (8) and a nonce (32). The version says what follows; connections without encryption have version 1.
+ * The answer to {@link Hello}, unencrypted: {@code WEIR}, version (1 byte), verdict (1), the id of the chosen key (8)
+ * and a nonce (32). The version determines the rest of the handshake. Unencrypted connections use version 1.
  */
 record Reply(byte version, Verdict verdict, long key, byte[] nonce) {
 
     enum Verdict {
-        /** All further frames are encrypted with the key, or not at all if the caller named none. */
+        /** Accepted. All later frames are encrypted with the chosen key, or unencrypted if the caller offered none. */
         TAKEN,
         /**
          * This node has none of the caller's keys, or only one of the two nodes uses encryption. Not authenticated:
          * anybody may have sent it.
          */
         NO_KEY,
-        /** This node requires another version. Not authenticated. A caller with version 1 reads the version only. */
+        /**
+         * This node requires a newer version. Not authenticated. A caller of version 1 reads only the version field.
+         */
         TOO_OLD
     }
 

@@ -3,10 +3,9 @@ package io.weir.cluster.link;
 /**
  * A connection after its handshake.
  *
- * @param kind its traffic
- * @param peer identity of the other node
- * @param key id of the handshake's key; 0: not encrypted
- * @param forwardSecret whether it stays secret when the key becomes known
+ * @param peer the identity of the other node
+ * @param key the id of the handshake's key, or 0 without encryption
+ * @param forwardSecret whether the traffic stays secret even if the cluster's key is revealed later
  */
 record Session(
         LinkKind kind,
@@ -16,7 +15,7 @@ record Session(
         EncryptedFrameReader reader,
         EncryptedFrameWriter writer) {
 
-    /** Whether the peer speaks a version without forward secrecy. Without encryption there is none to miss. */
+    /** Whether the session is encrypted but has no forward secrecy. */
     boolean lacksForwardSecrecy() {
         return key != 0 && !forwardSecret;
     }

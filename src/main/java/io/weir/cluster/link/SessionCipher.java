@@ -8,8 +8,8 @@ import javax.crypto.SecretKey;
 import javax.crypto.spec.GCMParameterSpec;
 
 /**
- * AES-256-GCM for one direction of one session. The nonce is the number of the frame, so a frame that is repeated,
- * reordered or from another session cannot be decrypted. A link never reaches 2^64 frames of at most 1 MiB.
+ * AES-256-GCM for one direction of one session. The nonce is the frame's sequence number, so a frame that is repeated,
+ * reordered or from another session fails to decrypt. The 64-bit number never wraps in practice.
  */
 final class SessionCipher {
 
@@ -17,7 +17,10 @@ final class SessionCipher {
 
     private static final int NONCE_BYTES = 12;
 
-    /** From this size on, libcrypto takes a frame if the host has it. A node with few connections never loads it. */
+    /**
+     * Frames of at least this size use libcrypto if the host has it. A node with few connections never loads the
+     * library.
+     */
     private static final int LARGE_BYTES = 8 << 10;
 
     private final SecretKey key;
@@ -58,7 +61,9 @@ final class SessionCipher {
         }
     }
 
-    /** Decrypts the next frame into {@code out} and returns its length; negative if it is not the next frame. */
+    /**
+     * Decrypts the next frame into {@code out} and returns its length, or a negative number if authentication fails.
+     */
     int open(byte[] sealed, int length, byte[] out) {
         int opened = open(frames, sealed, length, out);
         if (opened >= 0) {
@@ -67,8 +72,8 @@ final class SessionCipher {
         return opened;
     }
 
-    /** Whether this is one of the last {@code back} frames, sent again. */
-    boolean isAgain(byte[] sealed, int length, int back) {
+    /** Whether the frame is a replay of one of the last {@code back} frames. */
+    boolean isReplay(byte[] sealed, int length, int back) {
         byte[] out = new byte[length];
         for (long frame = Math.max(0, frames - back); frame < frames; frame++) {
             if (open(frame, sealed, length, out) >= 0) {

@@ -3,11 +3,11 @@ package io.weir.cluster.link;
 import java.util.Optional;
 
 /**
- * The keys of a session, one for each direction.
+ * The keys of a session, one for each direction. Both are empty without encryption.
  *
- * @param byCaller encrypts what the caller sends; empty: it is not encrypted
- * @param byCalled encrypts what the called node sends
- * @param forwardSecret whether the session can be decrypted only by its two nodes, also when the shared key is known
+ * @param byCaller the cipher for frames from the caller
+ * @param byCalled the cipher for frames from the called node
+ * @param forwardSecret whether the traffic stays secret even if the cluster's key is revealed later
  */
 record SessionKeys(Optional<SessionCipher> byCaller, Optional<SessionCipher> byCalled, boolean forwardSecret) {
 
@@ -15,7 +15,7 @@ record SessionKeys(Optional<SessionCipher> byCaller, Optional<SessionCipher> byC
     private static final byte[] BY_CALLED = ClusterKey.ascii("weir link by called");
     private static final byte[] NO_SECRET = new byte[0];
 
-    /** Without a key, nothing is encrypted. */
+    /** The keys of a session without a key exchange. Without a cluster key, nothing is encrypted. */
     static SessionKeys of(Optional<ClusterKey> key, Transcript greetings) {
         return key.map(shared -> derive(shared, NO_SECRET, greetings))
                 .orElseGet(() -> new SessionKeys(Optional.empty(), Optional.empty(), false));

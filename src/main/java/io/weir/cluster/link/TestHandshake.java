@@ -13,8 +13,8 @@ import java.util.UUID;
 import java.util.function.UnaryOperator;
 
 /**
- * A handshake with a node by a caller that is none. It is brought to its end, because nodes of version 1 count any other as refused.
- * No frame follows, so the caller does not become a member.
+ * A diagnostic handshake with a node. It is run to completion, because nodes of version 1 count an aborted handshake as
+ * a refusal. No frame follows, so the caller does not become a member.
  */
 public final class TestHandshake {
 
@@ -22,18 +22,18 @@ public final class TestHandshake {
 
     private TestHandshake() {}
 
-    /** How a call went. */
+    /** The outcome of the handshake. */
     public sealed interface Result {}
 
     /** @param hasFirstKey whether the node has the key that the caller prefers */
     public record Answered(Identity node, boolean hasFirstKey) implements Result {}
 
-    /** @param why what the node did, and what to do if that is known */
+    /** @param why the node's behavior, with advice for the operator */
     public record Refused(LinkRefusal refusal, String why) implements Result {}
 
     public record Unreachable(String why) implements Result {}
 
-    /** @param bind the address to call from, as a node does; unspecified for that of the route */
+    /** @param bind the source address; if unspecified, the routing table chooses one */
     public static Result to(PeerAddress address, IpAddress bind, LinkSecurity security) {
         InetSocketAddress remote = address.resolve();
         if (remote.isUnresolved()) {
@@ -66,7 +66,7 @@ public final class TestHandshake {
 
     static Session shakeHands(Socket socket, PeerAddress address, LinkSecurity security) throws IOException {
         SecureRandom random = new SecureRandom();
-        // A node keeps calling the address that a caller names, unless it is its own.
+        // A node keeps dialing any address that a caller advertises, so advertise the node's own address.
         Identity self = new Identity(CALLER, UUID.randomUUID(), address, Duration.ZERO);
         UnaryOperator<Identity> atItsAddress = node -> new Identity(CALLER, self.boot(), node.address(), self.age());
         return new Handshake(

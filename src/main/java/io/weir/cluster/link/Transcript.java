@@ -3,7 +3,10 @@ package io.weir.cluster.link;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 
-/** The hash of all plain messages of a handshake so far, in order. Each message contains its own length. */
+/**
+ * The running hash of a handshake's unencrypted messages. No separators are needed, because each message determines its
+ * own length.
+ */
 final class Transcript {
 
     private final MessageDigest digest;

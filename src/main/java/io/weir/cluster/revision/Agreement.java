@@ -19,23 +19,24 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Makes all nodes run the same revision. For one thread at a time; it has no clock and no network of its own.
+ * Makes all nodes run the same revision. Not thread-safe; time and the network are passed in.
  *
- * <p>A node that proposes a revision has each living peer check it. A peer that agrees promises to agree to no other meanwhile. When all
- * have, the proposer stores it, and that decides. Each node tells the others which revisions it has, and they fetch what they lack. So a
- * lost frame, a dead peer and a split all end in the same way: with the same {@link History} on all nodes.
+ * <p>A node that proposes a revision asks each live peer to check it. A peer that agrees promises not to agree to
+ * another proposal meanwhile. When all have agreed, the proposer stores the revision, which commits it. Each node
+ * reports which revisions it has, and the others fetch those that they lack. So after a lost frame, a dead peer or a
+ * partition, all nodes still end up with the same {@link History}.
  */
 public final class Agreement {
 
     private static final long STATUS_EVERY_MS = 1000;
     private static final long FETCH_TIMEOUT_MS = 3000;
 
-    /** For a peer that lives and does not answer. A dead one is given up much earlier. */
+    /** The timeout for a peer that is alive but does not answer. A dead peer is dropped much earlier. */
     private static final long TIMEOUT_MS = 30_000;
 
-    /** Port: the other nodes. */
+    /** Access to the other nodes. */
     public interface Peers {
-        /** Those that have revisions. */
+        /** The live peers that use revisions. */
         Set<NodeId> living();
 
         /** @return false if the frame is dropped */
@@ -43,24 +44,26 @@ public final class Agreement {
 
         String nameOf(NodeId peer);
 
-        /** Whether this node could take no VIP. */
+        /** Whether this node is unable to take a VIP. */
         boolean isSelfOut();
     }
 
     /**
-     * @param stranded by proxy, the connections of all nodes to targets that the revision removes
-     * @param nodes how many have checked it
-     * @param failures of nodes that have agreed to it, and then could not run it
-     * @param silent the peers that have not said in time that they run it
+     * The result of an accepted proposal.
+     *
+     * @param stranded the connections of all nodes to targets that the revision removes, by proxy
+     * @param nodes the number of nodes that checked the revision
+     * @param failures the errors of nodes that agreed to the revision but then failed to run it
+     * @param silent the peers that did not confirm in time that they run the revision
      */
     public record Outcome(
             Header revision, Map<String, Long> stranded, int nodes, List<String> failures, List<String> silent) {}
 
     /**
-     * For other threads.
+     * An immutable view of the state, for other threads.
      *
-     * @param deadline when the head takes itself back
-     * @param behind what a starting node must still fetch
+     * @param deadline when the head revision is rolled back unless it is confirmed
+     * @param behind describes the revisions that a starting node must still fetch
      * @param hasFitPeer whether a peer runs its newest revision and could take the VIPs
      * @param isCatchingUp whether a peer has newer revisions, which may confirm the head or settle a split
      */
@@ -98,8 +101,8 @@ public final class Agreement {
     private Set<NodeId> living = Set.of();
     private Optional<Proposal> proposal = Optional.empty();
     private Optional<Promise> promise = Optional.empty();
-    private Optional<Status> told = Optional.empty();
-    private long toldAt;
+    private Optional<Status> lastSent = Optional.empty();
+    private long lastSentAt;
     private long fetchingUntil;
 
     public Agreement(Replica replica, Peers peers) {
@@ -107,7 +110,7 @@ public final class Agreement {
         this.peers = peers;
     }
 
-    /** The future fails with a {@link RefusedException} if no node has changed. */
+    /** Proposes a revision. If the future fails with a {@link RefusedException}, no node has changed. */
     public CompletableFuture<Outcome> propose(Revision revision, boolean isDryRun, long now) {
         step(now);
         ConfigFrame.Check check = new ConfigFrame.Check(revision, isDryRun);
@@ -144,10 +147,10 @@ public final class Agreement {
     }
 
     public void received(NodeId from, ConfigFrame frame, long now) {
-        meet();
+        updatePeers();
         switch (frame) {
             case ConfigFrame _ when !living.contains(from) -> {}
-            case Status status -> heard(from, status, now);
+            case Status status -> onStatus(from, status, now);
             case ConfigFrame.Check check -> answer(from, check);
             case Verdict verdict ->
                 proposal.filter(own -> own.check.revision().id().equals(verdict.id()))
@@ -167,7 +170,10 @@ public final class Agreement {
         step(now);
     }
 
-    /** A node that lacks the parent answers when it has fetched that. The proposer asks again after each status. */
+    /**
+     * Answers a proposal. If the parent revision is missing, the answer waits until it is fetched; the proposer asks
+     * again after each status.
+     */
     private void answer(NodeId from, ConfigFrame.Check check) {
         Revision revision = check.revision();
         if (promise.equals(Optional.of(new Promise(from, revision)))) {
@@ -188,7 +194,7 @@ public final class Agreement {
         }
     }
 
-    private void heard(NodeId from, Status status, long now) {
+    private void onStatus(NodeId from, Status status, long now) {
         statuses.put(from, status);
         promise.map(Promise::revision)
                 .filter(revision -> status.held().contains(revision.id()))
@@ -206,7 +212,7 @@ public final class Agreement {
         }
     }
 
-    /** The oldest first, so that no gap looks like a fork. */
+    /** The peer's revisions that this node lacks, oldest first, so that a gap never looks like a fork. */
     private List<String> missing(Status status) {
         History history = replica.history();
         int floor = history.floor();
@@ -229,18 +235,18 @@ public final class Agreement {
 
     /** Call this a few times a second. */
     public void step(long now) {
-        meet();
+        updatePeers();
         proposal.filter(own -> !own.isStored).ifPresent(own -> decide(own, now));
         if (!isFetching(now)) {
             replica.follow(now);
         }
         proposal.filter(own -> own.isStored).ifPresent(own -> conclude(own, now));
-        tell(now);
+        sendStatus(now);
     }
 
-    private void meet() {
+    private void updatePeers() {
         Set<NodeId> present = new TreeSet<>(peers.living());
-        told = told.filter(_ -> living.containsAll(present));
+        lastSent = lastSent.filter(_ -> living.containsAll(present));
         living = present;
         statuses.keySet().retainAll(living);
         promise = promise.filter(given -> living.contains(given.to()));
@@ -261,7 +267,7 @@ public final class Agreement {
                 .or(() -> Optional.of(String.join(", ", silent) + " lives and does not answer: see its log, or stop it")
                         .filter(_ -> !silent.isEmpty() && now >= own.deadline));
         if (refusal.isEmpty() && silent.isEmpty() && !own.check.isDryRun()) {
-            refusal = replica.add(revision, now); // this decides
+            refusal = replica.add(revision, now); // the commit point
         }
         if (refusal.isPresent()) {
             proposal = Optional.empty();
@@ -270,7 +276,7 @@ public final class Agreement {
             finish(own, List.of(), List.of());
         } else if (silent.isEmpty()) {
             own.isStored = true;
-            tell(now); // so that the peers work while this node does
+            sendStatus(now); // so that the peers apply the revision in parallel with this node
         }
     }
 
@@ -307,7 +313,7 @@ public final class Agreement {
                 new Outcome(own.check.revision().header(), stranded, 1 + own.verdicts.size(), failures, silent));
     }
 
-    private void tell(long now) {
+    private void sendStatus(long now) {
         Status status = new Status(
                 replica.history().all().keySet(),
                 replica.running(),
@@ -315,9 +321,9 @@ public final class Agreement {
                 replica.refusal().map(Replica.Refusal::why).orElse(""),
                 proposal.map(own -> own.check.revision().id()).orElse(""),
                 peers.isSelfOut());
-        if (!told.equals(Optional.of(status)) || now - toldAt >= STATUS_EVERY_MS) {
-            told = Optional.of(status);
-            toldAt = now;
+        if (!lastSent.equals(Optional.of(status)) || now - lastSentAt >= STATUS_EVERY_MS) {
+            lastSent = Optional.of(status);
+            lastSentAt = now;
             living.forEach(peer -> peers.send(peer, status));
         }
     }
@@ -343,7 +349,7 @@ public final class Agreement {
                 isCatchingUp());
     }
 
-    /** A node with a refusal may never catch up. */
+    /** False for a node that has refused a revision, because it may never catch up. */
     private boolean isCatchingUp() {
         int newest = replica.history().head().map(Header::number).orElse(0);
         return replica.refusal().isEmpty()

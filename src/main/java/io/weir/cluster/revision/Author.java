@@ -3,7 +3,7 @@ package io.weir.cluster.revision;
 
 import java.util.function.Supplier;
 
-/** Who asks for the changes that the present thread makes. */
+/** The author of the changes that the current thread makes. */
 public final class Author {
 
     private static final ScopedValue<String> NAME = ScopedValue.newInstance();

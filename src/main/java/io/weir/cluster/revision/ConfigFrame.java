@@ -14,19 +14,20 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What nodes tell each other about their configurations. A frame is a list of texts in UTF-8, each after its length (4 bytes). The first
- * names its type. Later versions may add types, and texts at the end.
+ * The messages that nodes exchange about their configurations. A frame is a list of UTF-8 texts, each preceded by its
+ * length (4 bytes). The first text is the type. Later versions may add types and append texts.
  */
 public sealed interface ConfigFrame {
 
     List<String> texts();
 
     /**
-     * Sent each second, and after each change. An id is empty where there is none.
+     * A node's state, sent every second and after each change. An absent id is an empty text.
      *
-     * @param refused the id of a revision that it cannot run or store
-     * @param proposed the id of the revision that it waits for answers about
-     * @param isOut whether it could take no VIP
+     * @param held the ids of the node's revisions
+     * @param refused the id of a revision that the node cannot run or store
+     * @param proposed the id of the node's pending proposal
+     * @param isOut whether the node is unable to take a VIP
      */
     record Status(Set<String> held, String running, String refused, String refusal, String proposed, boolean isOut)
             implements ConfigFrame {
@@ -37,7 +38,11 @@ public sealed interface ConfigFrame {
         }
     }
 
-    /** @param isDryRun whether it is only checked, and will not be added */
+    /**
+     * Asks a peer to check a proposed revision.
+     *
+     * @param isDryRun whether the revision is only checked, and will not be stored
+     */
     record Check(Revision revision, boolean isDryRun) implements ConfigFrame {
         @Override
         public List<String> texts() {
@@ -46,8 +51,10 @@ public sealed interface ConfigFrame {
     }
 
     /**
-     * @param refusal empty if the node can run the revision
-     * @param stranded by proxy, its connections to targets that the revision removes
+     * The answer to {@link Check}.
+     *
+     * @param refusal why the node cannot run the revision; empty if it can
+     * @param stranded the node's connections to targets that the revision removes, by proxy
      */
     record Verdict(String id, String refusal, Map<String, Long> stranded) implements ConfigFrame {
         @Override
@@ -74,7 +81,7 @@ public sealed interface ConfigFrame {
         }
     }
 
-    /** Sent each second, also by nodes without revisions. */
+    /** The fingerprint of a node's running configuration. Sent every second, even by nodes without revisions. */
     record Serves(String fingerprint, boolean hasRevisions) implements ConfigFrame {
         @Override
         public List<String> texts() {
@@ -116,8 +123,9 @@ public sealed interface ConfigFrame {
     }
 
     /**
-     * @return empty for a type of a later version
-     * @throws IllegalArgumentException if it is malformed
+     * Parses a frame; empty if its type is from a later version.
+     *
+     * @throws IllegalArgumentException if the frame is malformed
      */
     static Optional<ConfigFrame> read(byte[] frame) {
         try {

@@ -19,18 +19,18 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Says what a change of the configuration does to traffic, by the configured weights. */
+/** Estimates from the configured weights how a configuration change affects traffic. */
 public final class Effects {
 
     private Effects() {}
 
-    /** @param stranded by proxy, the connections to targets that the change removes */
+    /** @param stranded the connections to targets that the change removes, by proxy */
     public static List<String> between(Desired before, Desired after, Map<String, Long> stranded) {
-        Map<String, Proxy> young = new LinkedHashMap<>();
-        after.proxies().forEach(proxy -> young.put(proxy.name(), proxy));
+        Map<String, Proxy> changed = new LinkedHashMap<>();
+        after.proxies().forEach(proxy -> changed.put(proxy.name(), proxy));
         List<String> lines = new ArrayList<>();
         for (Proxy old : before.proxies()) {
-            Optional<Proxy> next = Optional.ofNullable(young.remove(old.name()));
+            Optional<Proxy> next = Optional.ofNullable(changed.remove(old.name()));
             List<String> parts =
                     new ArrayList<>(next.map(proxy -> moves(old, proxy)).orElse(List.of("takes no more connections")));
             long left = stranded.getOrDefault(old.name(), 0L);
@@ -46,27 +46,27 @@ public final class Effects {
                 lines.add(old.name() + ": " + String.join("; ", parts));
             }
         }
-        young.keySet().forEach(name -> lines.add(name + ": is new"));
+        changed.keySet().forEach(name -> lines.add(name + ": is new"));
         return lines;
     }
 
-    private static List<String> moves(Proxy old, Proxy young) {
-        if (old.equals(young)) {
+    private static List<String> moves(Proxy old, Proxy changed) {
+        if (old.equals(changed)) {
             return List.of();
         }
         List<String> parts = new ArrayList<>();
-        if (!old.listen().equals(young.listen())) {
+        if (!old.listen().equals(changed.listen())) {
             parts.add("listens elsewhere");
         }
         Map<String, Group> before = groups(old);
-        Map<String, Group> after = groups(young);
+        Map<String, Group> after = groups(changed);
         Stream.concat(after.keySet().stream(), before.keySet().stream())
                 .distinct()
                 .forEach(clients -> {
                     long percent = moved(
-                            young.listen(),
+                            changed.listen(),
                             before.getOrDefault(clients, old.defaultGroup()),
-                            after.getOrDefault(clients, young.defaultGroup()));
+                            after.getOrDefault(clients, changed.defaultGroup()));
                     if (percent > 0) {
                         parts.add(percent + " % of new connections" + clients + " go elsewhere");
                     }

@@ -11,20 +11,23 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The revisions that a node has. All that follows from them is a function of the set, so nodes with the same set agree. */
+/** The revisions that a node has. Every result depends only on this set, so nodes with the same set agree. */
 public record History(Map<String, Header> all) {
 
     public static final History EMPTY = new History(Map.of());
 
-    /** So many numbers are kept. */
+    /** The number of revisions to keep. */
     static final int KEPT = 200;
 
-    /** Each revision has its own copy of the lists of clients, so fewer are kept if the head is large. */
+    /** Each revision has its own copy of the client lists, so fewer revisions are kept if the head is large. */
     private static final int KEPT_BYTES = 128 << 20;
 
     private static final int MIN_KEPT = 10;
 
-    /** The side of a split with more revisions wins. Of equal numbers, a person's wins over a timer's, and then the earlier one. */
+    /**
+     * After a split, the side with more revisions wins. On a tie, an operator's revision beats an automatic rollback,
+     * and then the earlier revision wins.
+     */
     private static final Comparator<Header> PRECEDENCE = Comparator.comparing(Header::number)
             .thenComparing(header -> !header.isByTimer())
             .thenComparing(header -> -header.origin().time())
@@ -50,7 +53,7 @@ public record History(Map<String, Header> all) {
         return Optional.ofNullable(all.get(id));
     }
 
-    /** The revision that all nodes are to run. */
+    /** The revision that all nodes should run. */
     public Optional<Header> head() {
         return all.values().stream().max(PRECEDENCE);
     }
@@ -81,7 +84,10 @@ public record History(Map<String, Header> all) {
         return all.values().stream().sorted(PRECEDENCE.reversed()).toList();
     }
 
-    /** Changes that a split has left aside, and that nobody has looked at. One whose text the winning side has too is no loss. */
+    /**
+     * The revisions that lost in a split and that no operator has acknowledged. A revision does not count if the
+     * winning side has the same text.
+     */
     public List<Header> lost() {
         List<Header> chain = chain();
         if (chain.size() == all.size()) {
@@ -120,8 +126,9 @@ public record History(Map<String, Header> all) {
     }
 
     /**
-     * The chain ends at a damaged file, or where old revisions were removed. A revision before that gap does not indicate a split: a node
-     * that was offline or replaced has such revisions. The exception is a change that is newer than the oldest revision of a full chain.
+     * Whether a revision may be an ancestor from before a gap in the chain. The chain ends at a damaged file, or where
+     * old revisions were pruned. Older revisions do not indicate a split, because a node that was offline or replaced
+     * has them too. The exception is a change that was made after the oldest revision of a full-length chain.
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();
@@ -146,7 +153,7 @@ public record History(Map<String, Header> all) {
         return Math.clamp(KEPT_BYTES / head.size(), MIN_KEPT, KEPT);
     }
 
-    /** Revisions up to this number are forgotten, but none while it is lost. */
+    /** The number up to which revisions are pruned. It stays below every {@link #lost} revision. */
     int floor() {
         int floor = head().map(head -> head.number() - kept(head)).orElse(0);
         return floor <= 0
@@ -154,7 +161,7 @@ public record History(Map<String, Header> all) {
                 : lost().stream().mapToInt(header -> header.number() - 1).reduce(floor, Math::min);
     }
 
-    /** What operators call a revision: its number, or its id if it was left aside. */
+    /** Finds a revision by its id or, if it is in the {@link #ancestry}, by its number. */
     public Optional<Header> called(String name) {
         return get(name)
                 .or(() -> ancestry().stream()

@@ -10,12 +10,17 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A node's own part in the revisions: it stores them, runs the newest that it can, and takes back one that nobody confirms. */
+/**
+ * A node's local handling of revisions: stores them, runs the newest one that it can, and rolls back a revision that is
+ * not confirmed in time.
+ */
 public final class Replica {
 
     private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
 
-    /** The cause of a refusal may pass, as a missing interface or a host name without an address. */
+    /**
+     * Refused revisions are retried, because the cause may be temporary, such as a missing interface or a DNS failure.
+     */
     private static final long RETRY_MS = 10_000;
 
     private static final long REPAIR_EVERY_MS = 1000;
@@ -39,7 +44,7 @@ public final class Replica {
     private long retryAt;
     private long repairAt;
 
-    /** @param running the id of the revision that the node has started with; empty text without one */
+    /** @param running the id of the revision that the node started with; empty if there is none */
     public Replica(RevisionStore store, Runner runner, String running, long now, long wall) {
         this.store = store;
         this.runner = runner;
@@ -69,12 +74,12 @@ public final class Replica {
                 .or(() -> runFailure);
     }
 
-    /** When the head takes itself back. */
+    /** When the head revision is rolled back unless it is confirmed. */
     Optional<Long> deadline() {
         return history.head().filter(head -> head.confirmSeconds() > 0).map(head -> deadlines.get(head.id()));
     }
 
-    /** Checks a proposal, and unless it is a dry run makes room for it. */
+    /** Checks a proposal and, unless it is a dry run, stages it on disk. */
     ConfigFrame.Verdict examine(Revision revision, boolean isDryRun) {
         ConfigFrame.Verdict verdict = runner.check(revision, isDryRun);
         try {
@@ -88,7 +93,7 @@ public final class Replica {
         }
     }
 
-    /** @return why it was not stored */
+    /** Stores a revision, and returns the error if that fails. */
     Optional<String> add(Revision revision, long now) {
         if (history.get(revision.id()).isPresent()) {
             return Optional.empty();
@@ -122,7 +127,7 @@ public final class Replica {
         }
     }
 
-    /** Runs the head, or else the newest revision that this node can run and that is newer than the one that it runs. */
+    /** Runs the head revision. If that fails, runs the newest usable revision that is newer than the running one. */
     void follow(long now) {
         if (now >= repairAt) {
             repairAt = now + REPAIR_EVERY_MS;
@@ -150,7 +155,7 @@ public final class Replica {
         tidy();
     }
 
-    /** A full disk or a damaged file does not keep a change from being taken back. */
+    /** The revisions to try, best first. An expired head is left out even if its rollback cannot be read or stored. */
     private List<Header> wanted(long now) {
         if (isOverdue(now) && (runFailure.isEmpty() || now >= retryAt)) {
             Header head = history.head().orElseThrow();
@@ -183,10 +188,10 @@ public final class Replica {
 
     private void tidy() {
         try {
-            Optional<String> instead = runFailure.map(_ -> running);
-            if (!instead.equals(fallback)) {
-                store.fallback(instead);
-                fallback = instead;
+            Optional<String> nextFallback = runFailure.map(_ -> running);
+            if (!nextFallback.equals(fallback)) {
+                store.fallback(nextFallback);
+                fallback = nextFallback;
             }
             int floor = history.floor();
             for (Header old : history.all().values()) {

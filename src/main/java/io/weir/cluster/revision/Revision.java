@@ -21,11 +21,11 @@ import java.util.stream.Stream;
  * {:proxies [...]}
  * </pre>
  *
- * Its id is the number and a hash of all of that. Later versions may add lines to the header.
+ * Its id is the number and a hash of the whole stored form. Later versions may add lines to the header.
  */
 public record Revision(Header header, String stored) {
 
-    /** The limit of the stored form. A frame of 16 MiB must hold it. */
+    /** Maximum size of the stored form, so that it fits into a frame of 16 MiB. */
     public static final int MAX_BYTES = (16 << 20) - 1024;
 
     private static final String VERSION = "weir-revision 1";
@@ -35,16 +35,19 @@ public record Revision(Header header, String stored) {
     /** The lines that {@code io.weir.config.StoredList} writes. */
     private static final Pattern LIST = Pattern.compile("^;; weir-list .*\\R?", Pattern.MULTILINE);
 
-    /** @param time milliseconds since 1970, by the clock of that node */
+    /** @param time milliseconds since 1970, by the clock of the originating node */
     public record Origin(String author, String node, long time, String note) {}
 
     /**
-     * @param parent empty text for a first revision
+     * The metadata of a revision.
+     *
+     * @param parent the parent's id; empty for a first revision
      * @param content a hash of the text
-     * @param withoutLists for a first revision, a hash of the text without its stored lists of clients; otherwise {@code content}
-     * @param isFirstWithLists whether this is a first revision that stores lists of clients
-     * @param confirmSeconds after which it takes itself back; 0: never
-     * @param settles revisions that a split has left aside, and that somebody has looked at
+     * @param withoutLists for a first revision, a hash of the text without its stored client lists; otherwise {@code
+     *     content}
+     * @param isFirstWithLists whether this is a first revision that stores client lists
+     * @param confirmSeconds the time after which the revision is rolled back unless it is confirmed; 0 means never
+     * @param settles the ids of revisions that lost in a split and that this revision acknowledges
      * @param size the length of the stored form, in characters
      */
     public record Header(
@@ -84,7 +87,9 @@ public record Revision(Header header, String stored) {
                 text));
     }
 
-    /** What follows a revision that nobody has confirmed. It is the same on all nodes, so their timers make no fork. */
+    /**
+     * The automatic rollback of an unconfirmed revision. It is identical on all nodes, so their timers cause no fork.
+     */
     static Revision takingBack(Header unconfirmed, String earlierText) {
         long time = unconfirmed.origin().time() + 1000L * unconfirmed.confirmSeconds();
         return of(
@@ -95,7 +100,7 @@ public record Revision(Header header, String stored) {
                 earlierText);
     }
 
-    /** @throws IllegalArgumentException if it is malformed, or of a later format */
+    /** @throws IllegalArgumentException if the text is malformed or has a later format */
     public static Revision parse(String stored) {
         int end = stored.indexOf("\n\n");
         if (end < 0 || !stored.startsWith(VERSION + "\n")) {
@@ -132,7 +137,7 @@ public record Revision(Header header, String stored) {
         return new Revision(header, stored);
     }
 
-    /** Storing a list adds a line end to a text that has none. */
+    /** Ignores a missing final newline, because storing a list adds one. */
     private static String hashWithoutLists(String text) {
         String plain = LIST.matcher(text).replaceAll("");
         return hash(plain.endsWith("\n") ? plain : plain + "\n");
@@ -150,7 +155,7 @@ public record Revision(Header header, String stored) {
         return ID.matcher(text).matches();
     }
 
-    /** 0 for what is no id. */
+    /** The number in an id, or 0 if the text is not an id. */
     static int numberOf(String id) {
         return isId(id) ? Integer.parseInt(id.substring(0, id.indexOf('-'))) : 0;
     }

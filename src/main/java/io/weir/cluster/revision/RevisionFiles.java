@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A directory with a file for each revision, named by its id. A revision that has been decided and cannot be written stays in memory
- * until it can. For one thread at a time.
+ * Stores revisions in a directory, each in a file named by its id. A committed revision that cannot be written stays in
+ * memory until it can be. Not thread-safe.
  */
 public final class RevisionFiles implements RevisionStore {
 
@@ -48,9 +48,9 @@ public final class RevisionFiles implements RevisionStore {
     private volatile Optional<String> storageError = Optional.empty();
 
     /**
-     * Writes nothing.
+     * Reads the directory without writing to it.
      *
-     * @throws IOException if the directory is there, and cannot be read
+     * @throws IOException if the directory exists but cannot be read
      */
     public RevisionFiles(Path directory, RunRecord record) throws IOException {
         this.directory = directory;

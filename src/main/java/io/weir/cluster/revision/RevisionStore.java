@@ -9,20 +9,20 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Port: where a node keeps its revisions. Each is stored whole or not at all. */
+/** A node's storage for revisions. Each revision is stored atomically. */
 public interface RevisionStore {
 
-    /** Each with the time at which it was stored here, in milliseconds since 1970. */
+    /** All revisions, each with the time at which it was stored here, in milliseconds since 1970. */
     Map<Header, Long> list();
 
-    /** The ids of those that were found and left out. */
+    /** The ids of revisions whose files could not be read. */
     default List<String> unreadable() {
         return List.of();
     }
 
     Revision read(Header header) throws IOException;
 
-    /** Makes sure of room for a revision that may be added next. */
+    /** Reserves disk space for a revision that may be added next. */
     void stage(Revision revision) throws IOException;
 
     void add(Revision revision) throws IOException;
@@ -42,7 +42,7 @@ public interface RevisionStore {
     Optional<String> lastRun();
 
     /**
-     * Looks for revisions that have vanished, and stores those that are only in memory.
+     * Detects deleted revisions, and writes those that exist only in memory.
      *
      * @return whether {@link #list} has changed
      */
@@ -67,7 +67,10 @@ public interface RevisionStore {
         return header.confirmSeconds() > 0 && millisLeft(header, list().getOrDefault(header, wall), wall) == 0;
     }
 
-    /** Until a revision takes itself back. A clock that has jumped back gives it its whole time again, but no more. */
+    /**
+     * The time until an unconfirmed revision is rolled back. If the clock jumped back, this is at most the full
+     * timeout.
+     */
     static long millisLeft(Header header, long storedAt, long wall) {
         long whole = 1000L * header.confirmSeconds();
         return Math.clamp(storedAt + whole - wall, 0, whole);

@@ -7,47 +7,54 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
-/** What operators do with revisions. A change throws {@link io.weir.engine.RefusedException} if it is on no node. */
+/**
+ * The operator's commands for revisions. If a change throws {@link io.weir.engine.RefusedException}, no node has
+ * applied it.
+ */
 public interface Revisions {
 
     /**
-     * @param name in errors
-     * @param parent the revision that the text was made from; empty for the present one
-     * @param confirmSeconds after which it takes itself back; 0: never
+     * A proposed configuration text.
+     *
+     * @param name the name of the text's source, for error messages
+     * @param parent the revision that the text is based on; empty for the current one
+     * @param confirmSeconds the time after which the change is rolled back unless it is confirmed; 0 means never
      */
     record Draft(String name, String text, Optional<String> parent, int confirmSeconds) {}
 
     /**
-     * @param parent the id of the revision that it is compared with
-     * @param effects what it does to traffic; only a dry run counts connections
-     * @param isNew false if the text is that of the present revision
+     * The result of a change.
+     *
+     * @param parent the id of the revision that the change is compared with
+     * @param effects how the change affects traffic. Only a dry run counts connections
+     * @param isNew false if the text equals that of the current revision
      */
     record Result(String message, String parent, List<Change> changes, List<String> effects, boolean isNew) {}
 
     Agreement.View view();
 
-    /** The seconds until the newest revision takes itself back. */
+    /** The seconds until the newest revision is rolled back, if it awaits confirmation. */
     Optional<Long> secondsLeft();
 
-    /** @param name a number or an id; empty for the one that this node runs */
+    /** @param name a revision's number or id; empty for the revision that this node runs */
     Revision read(Optional<String> name);
 
-    /** The text of a revision without the comment lines that store its lists of clients, and those lines. */
+    /** A revision's text, split into the configuration and the comment lines that store its client lists. */
     record Parts(String text, String lists) {}
 
     default Parts partsOf(Revision revision) {
         return new Parts(revision.text(), "");
     }
 
-    /** @param isDryRun only has all nodes check it */
+    /** @param isDryRun whether all nodes only check the draft, without applying it */
     Result apply(Draft draft, boolean isDryRun);
 
-    /** @param name of the revision whose text comes back; empty for the last one with another text */
+    /** @param name the revision whose text is restored; empty for the latest revision with a different text */
     Result rollback(Optional<String> name, boolean isDryRun);
 
-    /** Keeps a revision that would take itself back, and ends the alarm about a fork. */
+    /** Confirms a revision that would otherwise be rolled back, and acknowledges a split. */
     Result confirm();
 
-    /** Makes a revision of what a function makes of the present configuration. The comments of the text stay. */
+    /** Creates a revision by applying a function to the current configuration. Comments in the text are kept. */
     Result change(UnaryOperator<Desired> change);
 }

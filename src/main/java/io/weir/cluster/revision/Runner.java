@@ -4,12 +4,12 @@ package io.weir.cluster.revision;
 import io.weir.cluster.revision.ConfigFrame.Verdict;
 import java.util.Optional;
 
-/** Port: the node that runs revisions. */
+/** Applies revisions to the running node. */
 public interface Runner {
 
-    /** Whether it could run one. Only a dry run needs {@link Verdict#stranded}. */
+    /** Checks whether the node can run a revision. {@link Verdict#stranded} is needed only for a dry run. */
     Verdict check(Revision revision, boolean isDryRun);
 
-    /** @return why the node goes on with what it had */
+    /** Runs a revision. On failure, returns the error, and the node keeps its previous configuration. */
     Optional<String> run(Revision revision);
 }

@@ -7,7 +7,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.stream.Stream;
 
-/** Sixteen hexadecimal digits that tell texts apart. */
+/** A short hash of texts: the first 16 hexadecimal digits of their SHA-256. */
 public final class TextFingerprint {
 
     private TextFingerprint() {}

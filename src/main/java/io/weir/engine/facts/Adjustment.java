@@ -22,12 +22,12 @@ import java.util.OptionalDouble;
 import java.util.Set;
 
 /**
- * What the {@link Conditions} of one target do to its configured weight at one moment.
+ * How the {@link Conditions} of one target change its configured weight at one moment.
  *
- * @param halfOpenShare share of its weight while its circuit is half-open
- * @param recoveryPercent share of its weight while it recovers; 100 otherwise
- * @param keepsDatagrams whether it gets datagrams of clients that it has served, although it takes no new ones: while it is drained
- * @param doubt why it counts as unhealthy, if this node has not seen it fail
+ * @param halfOpenShare the target's share of its weight while its circuit is half-open
+ * @param recoveryPercent the target's share of its weight while it recovers; otherwise 100
+ * @param keepsDatagrams whether the target keeps its existing UDP clients while it is drained
+ * @param doubt why the target counts as unhealthy, if this node has not seen it fail
  */
 public record Adjustment(
         List<Exclusion> exclusions,
@@ -54,7 +54,7 @@ public record Adjustment(
                 doubt);
     }
 
-    /** Whether this node has seen it fail its checks, or the operator has declared it down. */
+    /** Whether the target has failed this node's checks, or the operator has declared it down. */
     public boolean hasFailed() {
         return exclusions.stream()
                 .map(Exclusion::cause)
@@ -70,7 +70,7 @@ public record Adjustment(
         return halfOpenShare.isPresent() ? result.halfOpen(halfOpenShare.getAsDouble()) : result;
     }
 
-    /** All targets whose weight differs from the configured one. */
+    /** The adjustments of all targets whose weight differs from the configured one. */
     static Map<ProxyTarget, Adjustment> all(Conditions conditions, CheckResults checks, Desired desired, long now) {
         Set<ProxyTarget> adjusted = ConditionCopies.adjusted(conditions);
         checks.own().forEach((target, result) -> {
@@ -129,7 +129,7 @@ public record Adjustment(
                         since, desired.settings().control().health().recoveryStep(), now));
     }
 
-    /** The proxy's own circuit breaker, else that of the settings. */
+    /** The proxy's own circuit breaker settings, or else the global ones. */
     public static CircuitBreaker breaker(Proxy proxy, Desired desired) {
         return proxy.circuitBreaker()
                 .or(() -> desired.settings().control().circuitBreaker())

@@ -14,18 +14,19 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * The results of this node's own checks and the reports of the cluster. The health of a target is the first of these that exists:
- *
+ * The results of this node's own health checks, and the cluster's reports. A target's health is the first of these that
+ * exists:
  * <ol>
- *   <li>what an operator has broadcast, until a check sees the target change
- *   <li>a peer's report of a failure, until this node has checked again
- *   <li>this node's own result
- *   <li>a peer's report, if this node does not check the target at all
+ * <li>an operator's broadcast, until a check sees the target's health change
+ * <li>a peer's report of a failure, until this node has checked again
+ * <li>this node's own result
+ * <li>a peer's report, if this node does not check the target at all
  * </ol>
  *
- * @param own UNKNOWN while the first check of a new target has no result; with an error if that check could not be made
- * @param localFaults the targets whose own check failed because this host has no route or link to them
- * @param reports the latest fact of the cluster about each target
+ * @param own this node's results. A new target is UNKNOWN until its first result, with an error if the check could not
+ *     run
+ * @param localFaults the targets whose check failed because this host has no route or link to them
+ * @param reports the cluster's latest fact about each target
  */
 public record CheckResults(
         Map<ProxyTarget, HealthStatus> own, Set<ProxyTarget> localFaults, Map<ProxyTarget, Report> reports) {
@@ -33,8 +34,8 @@ public record CheckResults(
     static final CheckResults NONE = new CheckResults(Map.of(), Set.of(), Map.of());
 
     /**
-     * @param peer the author of the fact; empty: this node
-     * @param awaitsCheck whether it is a failure that this node has neither confirmed nor refuted yet
+     * @param peer the author of the fact; empty for this node
+     * @param awaitsCheck whether the fact is a failure that this node has neither confirmed nor refuted yet
      */
     record Report(SharedFact.Health fact, Optional<NodeId> peer, String peerName, boolean awaitsCheck) {
 
@@ -49,7 +50,7 @@ public record CheckResults(
         reports = Map.copyOf(reports);
     }
 
-    /** Empty if nothing is known of the target. */
+    /** The target's effective health; empty if it is unknown. */
     Optional<HealthStatus> health(ProxyTarget target, long now) {
         Report report = reports.get(target);
         HealthStatus here = own.get(target);
@@ -86,7 +87,7 @@ public record CheckResults(
         return Optional.ofNullable(own.get(target)).map(HealthStatus::error).orElse("");
     }
 
-    /** Whether this node checks the target, and has this result. */
+    /** Whether this node's own result for the target has this status. */
     boolean is(ProxyTarget target, Status status) {
         HealthStatus here = own.get(target);
         return here != null && here.status() == status;
@@ -103,13 +104,13 @@ public record CheckResults(
         return failures;
     }
 
-    /** Whether this node may leave the checks of a target to peers: it has passed here, and no node sees it fail. */
+    /** Whether this node may leave a target's checks to peers: it is healthy here, and no node reports it as failed. */
     public boolean isUndisputed(ProxyTarget target) {
         Report report = reports.get(target);
         return is(target, Status.HEALTHY) && (report == null || report.fact.healthy() || report.fact.byHand());
     }
 
-    /** Whether a peer has seen the target fail, and none has seen it pass since. */
+    /** Whether the cluster's latest fact is a failure that a peer or an operator reported. */
     boolean isFailedForPeer(ProxyTarget target) {
         Report report = reports.get(target);
         return report != null && !report.fact.healthy() && (report.peer.isPresent() || report.fact.byHand());
@@ -124,7 +125,7 @@ public record CheckResults(
         return own.isEmpty() && reports.isEmpty();
     }
 
-    /** Of these targets only. */
+    /** A copy with only the matching targets. */
     CheckResults only(Predicate<ProxyTarget> kept) {
         return new CheckResults(
                 ConditionCopies.only(own, kept),

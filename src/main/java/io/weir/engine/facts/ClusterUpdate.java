@@ -13,14 +13,14 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Changed facts of the whole cluster.
+ * Changes of the cluster's shared facts.
  *
- * @param self this node, whose own facts come back too
- * @param counts of connections that peers have left on drained targets
- * @param connections this node has on targets that are drained now; the engine counts them itself
- * @param draining peers whose connections drains wait for; empty: as before
- * @param unshared kinds of facts that are no longer shared, or were not shared for a while: earlier ones are forgotten first
- * @param names what people call each node
+ * @param self this node, whose own facts are included too
+ * @param counts the peers' remaining connections to drained targets
+ * @param connections this node's connections to newly drained targets, which the engine fills in
+ * @param draining the peers whose connections drains wait for; empty if unchanged
+ * @param unshared the kinds of facts whose sharing was switched off. Earlier facts of these kinds are discarded first
+ * @param names gives each node's display name
  */
 public record ClusterUpdate(
         NodeId self,
@@ -35,7 +35,7 @@ public record ClusterUpdate(
         Function<NodeId, String> names)
         implements Event.ExternalFact {
 
-    /** Without forced health, and with all kinds still shared. */
+    /** An update without health overrides, in which all kinds are still shared. */
     public ClusterUpdate(
             NodeId self,
             Map<ProxyTarget, SharedFact.Health> health,
@@ -47,7 +47,7 @@ public record ClusterUpdate(
         this(self, health, circuits, drains, Map.of(), counts, connections, draining, Set.of(), NodeId::name);
     }
 
-    /** Forgets all earlier facts of these kinds. */
+    /** An update that discards all earlier facts of these kinds. */
     public static ClusterUpdate without(NodeId self, Set<Kind> unshared) {
         return new ClusterUpdate(
                 self,
@@ -73,7 +73,7 @@ public record ClusterUpdate(
         draining = draining.map(Set::copyOf);
     }
 
-    /** @param drain the drain that they were counted for */
+    /** @param drain the start time of the drain that the connections were counted for */
     public record PeersCounted(HybridTime drain, Map<NodeId, Long> connections) {
         public PeersCounted {
             connections = Map.copyOf(connections);
@@ -102,7 +102,7 @@ public record ClusterUpdate(
         return unshared.contains(kind) ? later : ConditionCopies.merged(earlier, later);
     }
 
-    /** The facts about these targets only. */
+    /** A copy with only the facts about matching targets. */
     ClusterUpdate only(Predicate<ProxyTarget> known) {
         return new ClusterUpdate(
                 self,

@@ -16,7 +16,10 @@ final class ConditionCopies {
 
     private ConditionCopies() {}
 
-    /** Targets whose weight may differ from the configured one: not those that are merely healthy, which may be very many. */
+    /**
+     * The targets whose weight may differ from the configured one. Healthy targets are left out, because there may be
+     * very many.
+     */
     static Set<ProxyTarget> adjusted(Conditions conditions) {
         Set<ProxyTarget> all = new HashSet<>(conditions.forced().keySet());
         all.addAll(conditions.circuits().keySet());
@@ -30,7 +33,7 @@ final class ConditionCopies {
         return all;
     }
 
-    /** Whether nothing is known of any target. Counts alone do not matter. */
+    /** Whether no target has a condition. Counters are ignored. */
     static boolean isEmpty(Conditions conditions) {
         return conditions.health().isEmpty()
                 && conditions.forced().isEmpty()
@@ -39,7 +42,7 @@ final class ConditionCopies {
                 && conditions.backSince().isEmpty();
     }
 
-    /** Of these targets only. */
+    /** A copy with only the matching targets. */
     static Conditions only(Conditions conditions, Predicate<ProxyTarget> kept) {
         return new Conditions(
                 only(conditions.health(), kept),
@@ -51,7 +54,7 @@ final class ConditionCopies {
                 conditions.tallies());
     }
 
-    /** The map itself where all are kept. */
+    /** Returns the same map object if all targets match. */
     static <V> Map<ProxyTarget, V> only(Map<ProxyTarget, V> map, Predicate<ProxyTarget> kept) {
         if (map.keySet().stream().allMatch(kept)) {
             return map;
@@ -61,7 +64,7 @@ final class ConditionCopies {
         return rest;
     }
 
-    /** Without the recovery of targets that have all of their weight again. */
+    /** Removes the recovery of targets that have reached their full weight. */
     static Conditions withoutRecovered(Conditions conditions, Duration step, long now) {
         if (conditions.backSince().values().stream().noneMatch(since -> Recovery.percent(since, step, now) == 100)) {
             return conditions;

@@ -32,7 +32,9 @@ final class ConfigValidation {
     private ConfigValidation() {}
 
     /**
-     * @param state the state before; proxies that it has already are not checked again
+     * Validates a configuration and returns it.
+     *
+     * @param state the previous state. Its unchanged proxies are not checked again
      * @throws RefusedException with the first problem
      */
     static Desired checked(Desired desired, State state) {
@@ -87,7 +89,10 @@ final class ConfigValidation {
         }
     }
 
-    /** A known proxy is checked again only if its verdict may depend on others, or on commands that have changed. */
+    /**
+     * An unchanged proxy is checked again only if the settings have changed, or if its validity depends on other
+     * proxies.
+     */
     private static void refuseAgainstPoolRules(Desired desired, State state, Set<Proxy> fresh) {
         boolean hasSameSettings = state.desired()
                 .filter(before -> before.settings() == desired.settings())

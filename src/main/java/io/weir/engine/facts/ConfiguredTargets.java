@@ -23,7 +23,7 @@ final class ConfiguredTargets {
 
     private ConfiguredTargets() {}
 
-    /** Includes the addresses that a host name may have again. */
+    /** All targets, including former addresses of host names, which may return. */
     static Set<ProxyTarget> of(Desired desired, Observed observed) {
         return desired.proxies().stream()
                 .flatMap(proxy -> Stream.concat(
@@ -32,7 +32,10 @@ final class ConfiguredTargets {
                 .collect(Collectors.toSet());
     }
 
-    /** Looks only at proxies and routes that differ: all targets may be very many. */
+    /**
+     * The targets that a change removes. Compares only the changed proxies and routes, because there may be very many
+     * targets.
+     */
     static Set<ProxyTarget> removed(Desired before, Desired after, Observed observed) {
         int[] positions = Alignment.of(before.proxies(), after.proxies());
         Map<String, Proxy> changed = new HashMap<>();

@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** The decisions of one turn of the engine that peers should know. */
+/** Finds the decisions of one engine iteration that must be sent to peers. */
 public final class Decisions {
 
     private Decisions() {}
@@ -36,8 +36,10 @@ public final class Decisions {
     }
 
     /**
-     * @param before after the peers' facts were folded in, and before anything else
-     * @param after the state with the present configuration
+     * The decisions about circuits and drains.
+     *
+     * @param before the conditions after the peers' facts were applied, and before any other event
+     * @param after the current state
      */
     public static List<Decision> between(Conditions before, State after) {
         Conditions now = after.conditions();
@@ -63,7 +65,7 @@ public final class Decisions {
         return decisions;
     }
 
-    /** The overrides of health that the operator has set, or released (empty), in targets that are still configured. */
+    /** The health overrides that the operator has set or released (empty), for targets that are still configured. */
     public static Map<ProxyTarget, Optional<Boolean>> forced(Conditions before, State after) {
         Map<ProxyTarget, Boolean> now = after.conditions().forced();
         Map<ProxyTarget, Optional<Boolean>> changes = new TreeMap<>();
@@ -86,15 +88,15 @@ public final class Decisions {
     }
 
     /**
-     * Peers are not told of a circuit that opened while this host has no route to the target, or that closed because its breaker was
-     * switched off here or its target was removed.
+     * The decision about a circuit. There is none if the circuit opened while this host has no route to the target, or
+     * if it closed because its breaker was disabled here or its target was removed.
      */
     private static Optional<Decision> circuit(ProxyTarget target, Circuit before, Circuit after, State state) {
         if (after instanceof Circuit.Open open) {
-            boolean isNews =
+            boolean isNew =
                     !(before instanceof Circuit.Open was) || was.since() != open.since() || open.held() && !was.held();
             boolean isLocal = !open.held() && state.checks().localFaults().contains(target);
-            return isNews && !isLocal
+            return isNew && !isLocal
                     ? Optional.of(new Decision.Opened(target, open.held(), open.why()))
                     : Optional.empty();
         }

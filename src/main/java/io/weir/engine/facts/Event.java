@@ -24,13 +24,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Everything that can change what the data path should hold. */
+/** Anything that can change the desired contents of the data path. */
 public sealed interface Event {
 
-    /** A request for a change. Its answer is a {@link RefusedException}, or success when the data path has the change. */
+    /**
+     * A request for a change. It is answered with a {@link RefusedException}, or with success once the change is
+     * installed.
+     */
     sealed interface Command extends Event {}
 
-    /** Replaces the whole configuration. Interfaces that the operator attached or detached stay so. */
+    /** Replaces the whole configuration. Interfaces that the operator attached or detached keep that state. */
     record Apply(Desired desired) implements Command {}
 
     /** Like {@link Apply}, but all or nothing: if the data path refuses any part, the previous configuration is restored. */
@@ -38,21 +41,21 @@ public sealed interface Event {
 
     record AddProxy(Proxy proxy) implements Command {}
 
-    /** New connections stop; established ones go on. */
+    /** Removes a proxy. New connections stop, and established ones continue. */
     record RemoveProxy(String name) implements Command {}
 
     record AddRoute(String proxy, SourceRoute route) implements Command {}
 
     record RemoveRoute(String proxy, SourceRoute.Source source) implements Command {}
 
-    /** Other targets or weights: of a source route, or of the default group when {@code route} is empty. */
+    /** Replaces the targets and weights of a source route, or of the default group if {@code route} is empty. */
     record ReplaceTargets(String proxy, Optional<SourceRoute.Source> route, Group group) implements Command {}
 
     /**
-     * Changes the weight of one target, and nothing else of its group. Without a source and a host name, the target is in the default group.
+     * Changes only the weight of one target. Without a source and a host name, the target is in the default group.
      *
-     * @param hostname the name of an SNI route, as {@link SniRoute} has it
-     * @param target the destination's text, or the target's name
+     * @param hostname the name of an SNI route, normalized as in {@link SniRoute}
+     * @param target the text of the target's destination, or the target's name
      */
     record SetWeight(
             String proxy, Optional<SourceRoute.Source> source, Optional<String> hostname, String target, int weight)
@@ -60,16 +63,16 @@ public sealed interface Event {
 
     record AddSniRoute(String proxy, SniRoute route) implements Command {}
 
-    /** Takes the place of the route with the same name. */
+    /** Replaces the SNI route with the same name. */
     record ReplaceSniRoute(String proxy, SniRoute route) implements Command {}
 
-    /** @param hostname as {@link SniRoute} has it */
+    /** @param hostname the route's name, normalized as in {@link SniRoute} */
     record RemoveSniRoute(String proxy, String hostname) implements Command {}
 
-    /** @param hostname as {@link SniRoute} has it */
+    /** @param hostname the route's name, normalized as in {@link SniRoute} */
     record ReplaceSniTargets(String proxy, String hostname, Group group) implements Command {}
 
-    /** Attaches the data path to interfaces that no listener names, or that it was detached from. */
+    /** Attaches the data path to interfaces that no listener uses, or from which it was detached. */
     record AttachInterfaces(List<String> names) implements Command {
         public AttachInterfaces {
             names = List.copyOf(names);
@@ -83,24 +86,24 @@ public sealed interface Event {
         }
     }
 
-    /** Whether flow events and per-flow totals are kept. */
+    /** Enables or disables flow events and per-flow totals. */
     record EnableStatistics(boolean enabled) implements Command {}
 
-    /** Limits new connections. A limit that is left out stays. */
+    /** Sets rate limits for new connections. An omitted limit stays unchanged. */
     record LimitRates(RateLimits limits) implements Command {}
 
-    /** Removes all limits of new connections. */
+    /** Removes all rate limits for new connections. */
     record ClearRateLimits() implements Command {}
 
-    /** Overrides the health checks of a target. If {@code healthy} is empty, the checks count again. */
+    /** Overrides a target's health checks. An empty {@code healthy} releases the override. */
     record ForceHealth(String proxy, Endpoint target, Optional<Boolean> healthy) implements Command {}
 
     /**
-     * A target gets no new connections; the existing ones go on.
+     * Stops new connections to a target. Existing connections continue.
      *
-     * @param proxy empty: in every proxy that has the target
-     * @param timeout empty: as configured
-     * @param connections on the target by proxy; the engine counts them itself
+     * @param proxy the proxy; empty for every proxy that has the target
+     * @param timeout the drain's timeout; empty for the configured one
+     * @param connections the target's connections by proxy, which the engine fills in
      */
     record StartDrain(
             Optional<String> proxy, Endpoint target, Optional<Duration> timeout, Map<String, Long> connections)
@@ -122,10 +125,10 @@ public sealed interface Event {
     /** Gives a drained target its weight back. */
     record Undrain(Optional<String> proxy, Endpoint target) implements Command {}
 
-    /** @param proxy empty: in every proxy that has the target */
+    /** @param proxy the proxy; empty for every proxy that has the target */
     record ForceCircuit(Optional<String> proxy, Endpoint target, CircuitAction action) implements Command {}
 
-    /** What an operator may do to a circuit. */
+    /** The operator's commands for a circuit. */
     enum CircuitAction {
         OPEN,
         CLOSE,
@@ -141,10 +144,10 @@ public sealed interface Event {
     }
 
     /**
-     * Counters of the data path, which the engine reads at intervals.
+     * Counters of the data path, which the engine reads periodically.
      *
-     * @param tallies of the targets
-     * @param remaining connections of targets that are drained
+     * @param tallies the counters of each target
+     * @param remaining the remaining connections of drained targets
      */
     record Counted(Map<Endpoint, Tally> tallies, Map<ProxyTarget, Long> remaining) implements Event {
         public Counted {
@@ -153,25 +156,27 @@ public sealed interface Event {
         }
     }
 
-    /** An observation. It is never refused. Of several that wait, only the latest of each kind counts. */
+    /** An observation, which is never refused. Queued facts of the same kind are merged by {@link #after}. */
     sealed interface Fact extends Event {
-        /** This fact merged with an earlier one of the same kind that was not read yet. */
+        /**
+         * Merges this fact with an earlier one of the same kind that is still queued. By default, the later one wins.
+         */
         default Fact after(Fact earlier) {
             return this;
         }
     }
 
-    /** What was decided elsewhere or earlier. The peers are not told of the changes that it makes. */
+    /** A decision of a peer or of an earlier process. The changes that it causes are not sent to peers. */
     sealed interface ExternalFact extends Fact permits Restored, ClusterUpdate {}
 
     /**
-     * What an earlier process knew. Comes before the first configuration.
+     * The state that an earlier process stored. It arrives before the first configuration.
      *
-     * @param conditions with the results of this node's own checks as their health
-     * @param overrides as in {@link State}
-     * @param circuits the cluster's facts behind the conditions; hearing them again changes nothing
-     * @param drains the same for drains
-     * @param draining peers whose connections the drains waited for
+     * @param conditions the targets' conditions, whose health is that of this node's own checks
+     * @param overrides see {@link State}
+     * @param circuits the cluster's facts behind the circuits, so that receiving them again changes nothing
+     * @param drains the cluster's facts behind the drains
+     * @param draining the peers whose connections the drains were waiting for
      */
     record Restored(
             Conditions conditions,
@@ -189,8 +194,8 @@ public sealed interface Event {
     }
 
     /**
-     * @param index the kernel's; an interface that is created again has another one
-     * @param networks of its addresses, if clients can come by it
+     * @param index the kernel's interface index, which changes if the interface is recreated
+     * @param networks the networks of the interface's addresses, if clients can arrive through it
      */
     record Link(int index, Set<Cidr> networks) {
         public Link(int index) {
@@ -199,8 +204,8 @@ public sealed interface Event {
     }
 
     /**
-     * The interface by which each target's replies arrive, from the routing table: {@code lo} for a target on this host. Targets without
-     * a route are absent.
+     * The interface on which each target's replies arrive, from the routing table. It is {@code lo} for a target on
+     * this host. Targets without a route are absent.
      */
     record PathsChanged(Map<Endpoint, String> interfaces) implements Fact {
         public PathsChanged {
@@ -208,13 +213,13 @@ public sealed interface Event {
         }
     }
 
-    /** Links, addresses, routes or neighbours have changed, even if the other facts about them are the same. */
+    /** Links, addresses, routes or neighbours have changed, even if no other fact shows it. */
     record NetworkChanged() implements Fact {}
 
     /**
-     * Addresses of host names of routes and targets. Names that are absent keep theirs.
+     * The addresses of the host names in routes and targets. Omitted names keep their addresses.
      *
-     * @param former addresses that the names had before and may have again
+     * @param former addresses that the names had before and may return to
      */
     record NamesResolved(Map<String, List<IpAddress>> addresses, Map<String, List<IpAddress>> former) implements Fact {
         public NamesResolved {

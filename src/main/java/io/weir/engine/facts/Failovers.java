@@ -24,8 +24,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * {@code :failback false}. A failed target that a backup has replaced is drained. Drains are stored and shared, so it stays out through
- * restarts and on all nodes. Such a drain ends when the operator ends it, or when the target is needed again.
+ * Implements {@code :failback false}: a failed target that a backup has replaced is drained. Drains are stored and
+ * shared, so the target stays out across restarts and on all nodes. Such a drain ends when the operator ends it, or
+ * when the target is needed again.
  */
 public final class Failovers {
     private final State state;
@@ -39,8 +40,9 @@ public final class Failovers {
     }
 
     /**
-     * @param planned the weights that follow from this state
-     * @return the same object if no drain begins or ends
+     * Starts and ends failover drains. Returns the same state object if nothing changes.
+     *
+     * @param planned the weights that were planned for this state
      */
     public static State settled(State state, Stream<ProxyStatus> planned, long now) {
         if (state.adjustments().isEmpty()) {
@@ -69,7 +71,10 @@ public final class Failovers {
         replaced.stream().filter(this::hasFailedForAll).forEach(this::begin);
     }
 
-    /** A drain is for all groups of a proxy, so it goes on while a backup replaces the target in any of them. */
+    /**
+     * Sorts a group's targets into needed and replaced ones. A drain applies to all groups of a proxy, so it continues
+     * while a backup replaces the target in any of them.
+     */
     private void sort(
             String proxy, Group group, List<TargetStatus> targets, Set<ProxyTarget> needed, Set<ProxyTarget> replaced) {
         int serving = IntStream.range(0, targets.size())
@@ -97,7 +102,7 @@ public final class Failovers {
                         .isPresent();
     }
 
-    /** One node that alone cannot reach a target must not take it from all others. */
+    /** If only this node cannot reach a target, it must not drain the target for the whole cluster. */
     private boolean hasFailedForAll(ProxyTarget target) {
         Cluster.Sync sync =
                 state.requireDesired().settings().control().cluster().sync();

@@ -17,7 +17,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Applies the results of health checks, this node's and the peers'. {@link CheckResults} says which of them counts. */
+/**
+ * Applies the health check results of this node and its peers. {@link CheckResults} defines which result takes
+ * precedence.
+ */
 final class HealthFold {
 
     private static final HealthStatus UNCHECKED = new HealthStatus(Status.UNKNOWN, "", 0);
@@ -29,13 +32,13 @@ final class HealthFold {
         Map<ProxyTarget, HealthStatus> own = new HashMap<>(before.own());
         Set<ProxyTarget> localFaults = new HashSet<>(before.localFaults());
         Map<ProxyTarget, Report> reports = new HashMap<>(before.reports());
-        changed.targets().forEach((target, news) -> {
+        changed.targets().forEach((target, change) -> {
             boolean isUnchecked = before.is(target, Status.UNKNOWN);
-            if (news.isEmpty() && !isUnchecked) { // an unchecked target has been configured again meanwhile
+            if (change.isEmpty() && !isUnchecked) { // an UNKNOWN target was configured again meanwhile, and stays
                 own.remove(target);
                 localFaults.remove(target);
             }
-            news.filter(result -> isUnchecked || result.status() != Status.UNKNOWN)
+            change.filter(result -> isUnchecked || result.status() != Status.UNKNOWN)
                     .ifPresent(result -> {
                         own.put(target, new HealthStatus(result.status(), result.error(), now));
                         if (result.isLocalFault()) {
@@ -44,7 +47,7 @@ final class HealthFold {
                             localFaults.remove(target);
                         }
                     });
-            if (news.filter(result -> result.status() == Status.UNKNOWN).isEmpty()) {
+            if (change.filter(result -> result.status() == Status.UNKNOWN).isEmpty()) {
                 reports.computeIfPresent(target, (_, report) -> report.checked());
             }
         });
@@ -55,18 +58,18 @@ final class HealthFold {
                 now);
     }
 
-    static State reported(State state, ClusterUpdate news, long now) {
+    static State reported(State state, ClusterUpdate update, long now) {
         CheckResults before = state.checks();
         Map<ProxyTarget, Report> changed = new HashMap<>();
-        news.health().forEach((target, fact) -> {
+        update.health().forEach((target, fact) -> {
             Report known = before.reports().get(target);
             if (known == null || !known.fact().equals(fact)) {
-                Optional<NodeId> peer = Optional.of(fact.node()).filter(node -> !node.equals(news.self()));
+                Optional<NodeId> peer = Optional.of(fact.node()).filter(node -> !node.equals(update.self()));
                 boolean isFailure = peer.isPresent() && !fact.healthy() && !fact.byHand();
                 boolean awaitsCheck =
                         isFailure && before.own().containsKey(target) && !before.is(target, Status.UNHEALTHY);
                 changed.put(
-                        target, new Report(fact, peer, peer.map(news.names()).orElse(""), awaitsCheck));
+                        target, new Report(fact, peer, peer.map(update.names()).orElse(""), awaitsCheck));
             }
         });
         if (changed.isEmpty()) {
@@ -77,7 +80,7 @@ final class HealthFold {
         return with(state, new CheckResults(before.own(), before.localFaults(), reports), changed.keySet(), now);
     }
 
-    /** Only this node's own checks count from now on. */
+    /** Discards the peers' reports, so that only this node's checks count. */
     static State withoutReports(State state, long now) {
         CheckResults before = state.checks();
         return with(
@@ -87,17 +90,13 @@ final class HealthFold {
                 now);
     }
 
-    /**
-     * Marks new targets as unchecked, so that the plan that adds them gives them no connections.
-     *
-     * @param state configured
-     */
+    /** Marks new targets as unchecked, so that they get no connections yet. The state must have a configuration. */
     static CheckResults withUnchecked(State state, Set<ProxyTarget> added) {
         Desired desired = state.desired().orElseThrow();
 
         Set<String> proxies = added.stream().map(ProxyTarget::proxy).collect(Collectors.toSet());
         Map<ProxyTarget, HealthStatus> own = new HashMap<>(state.checks().own());
-        Set<ProxyTarget> seen = new HashSet<>(); // the first group with a target says how it is checked
+        Set<ProxyTarget> seen = new HashSet<>(); // the first group that has a target decides how it is checked
         for (Proxy proxy : desired.proxies()) {
             if (proxies.contains(proxy.name()) && proxy.isChecked(desired.settings())) {
                 proxy.groups().flatMap(group -> group.targets().stream()).forEach(target -> {
@@ -118,7 +117,7 @@ final class HealthFold {
                 own, state.checks().localFaults(), state.checks().reports());
     }
 
-    /** A target begins to recover when it is no longer down. */
+    /** Stores the results, and starts the recovery of targets that are no longer down. */
     private static State with(State state, CheckResults results, Set<ProxyTarget> changed, long now) {
         Map<ProxyTarget, HealthStatus> health = new HashMap<>(state.conditions().health());
         Map<ProxyTarget, Long> backSince = new HashMap<>(state.conditions().backSince());
@@ -140,7 +139,10 @@ final class HealthFold {
         return state.with(results).with(state.conditions().withHealth(health).withBackSince(backSince));
     }
 
-    /** A target whose reported failure this node refutes was never down, and gets all of its weight back at once. */
+    /**
+     * A peer's unconfirmed report does not count as down, so a target gets its full weight back at once if this node
+     * refutes it.
+     */
     private static boolean isDown(Optional<HealthStatus> health, UnhealthyOrigin doubt) {
         return doubt == UnhealthyOrigin.NONE
                 && health.filter(known -> known.status() == Status.UNHEALTHY).isPresent();

@@ -8,7 +8,10 @@ import io.weir.model.ProxyOption;
 import java.util.List;
 import java.util.Optional;
 
-/** Gives the lists of clients that only name their file what the node has read from there. Callers of an API cannot make it read a file. */
+/**
+ * Resolves client lists that only name a file, by using the content that the node has already read from it. API callers
+ * cannot make the node read a file.
+ */
 final class ListFiles {
     private static final List<ProxyOption<Optional<Prefixes>>> OPTIONS = List.of(ProxyOption.ALLOW, ProxyOption.DENY);
 

@@ -13,12 +13,12 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What was observed of the host and its network.
+ * The observed state of the host and its network.
  *
- * @param links all interfaces by name
+ * @param links all interfaces, by name
  * @param paths the interface that leads to each target
- * @param names addresses of host names
- * @param former addresses that the names had before and may have again: what is known of them is kept
+ * @param names the addresses of host names
+ * @param former addresses that the names had before and may return to. Their conditions are kept
  */
 public record Observed(
         Optional<Map<String, Event.Link>> links,
@@ -52,13 +52,13 @@ public record Observed(
         return allNames == names && allFormer == former ? this : new Observed(links, paths, allNames, allFormer);
     }
 
-    /** The map itself if nothing changed. */
+    /** Returns the same map object if nothing changed. */
     private static Map<String, List<IpAddress>> merged(
             Map<String, List<IpAddress>> before, Map<String, List<IpAddress>> more) {
         return before.entrySet().containsAll(more.entrySet()) ? before : ConditionCopies.merged(before, more);
     }
 
-    /** The interfaces on which a proxy listens at present. */
+    /** The interfaces on which a proxy currently listens. */
     public List<String> interfaces(Proxy proxy) {
         return proxy.withLoopback(interfaces(proxy.listen()));
     }

@@ -10,11 +10,11 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * What was last heard of the peers. Hearing the same again changes nothing.
+ * The facts last received from the peers, kept so that receiving them again changes nothing.
  *
- * @param draining peers whose connections a drain waits for
- * @param circuits as last told
- * @param drains as last told, with what is left of them elsewhere
+ * @param draining the peers whose connections a drain waits for
+ * @param circuits the latest circuit facts
+ * @param drains the latest drain facts, with the peers' remaining connections
  */
 record PeerFacts(
         Set<NodeId> draining, Map<ProxyTarget, SharedFact.Circuit> circuits, Map<ProxyTarget, Elsewhere> drains) {
@@ -27,14 +27,14 @@ record PeerFacts(
         drains = Map.copyOf(drains);
     }
 
-    /** @param connections of peers that have counted them since this drain began */
+    /** @param connections the remaining connections of each peer that has reported since this drain began */
     record Elsewhere(SharedFact.Drain drain, Map<NodeId, Long> connections) {
         Elsewhere {
             connections = Map.copyOf(connections);
         }
     }
 
-    /** Whether no target is concerned. */
+    /** Whether there is no fact about any target. */
     boolean isEmpty() {
         return circuits.isEmpty() && drains.isEmpty();
     }
@@ -51,7 +51,7 @@ record PeerFacts(
         return new PeerFacts(draining, circuits, other);
     }
 
-    /** Connections to a drained target that living peers have. */
+    /** The remaining connections of live peers to a drained target. */
     long remaining(ProxyTarget target) {
         return connections(target).entrySet().stream()
                 .filter(entry -> draining.contains(entry.getKey()))
@@ -59,7 +59,7 @@ record PeerFacts(
                 .sum();
     }
 
-    /** Peers that have not counted their connections yet since the drain began. */
+    /** The peers that have not reported their connections since the drain began. */
     Set<NodeId> uncounted(ProxyTarget target) {
         Set<NodeId> uncounted = new HashSet<>(draining);
         uncounted.removeAll(connections(target).keySet());
@@ -77,7 +77,7 @@ record PeerFacts(
         return drains.containsKey(target) ? withDrains(ConditionCopies.minus(drains, target)) : this;
     }
 
-    /** Of these targets only. */
+    /** A copy with only the matching targets. */
     PeerFacts only(Predicate<ProxyTarget> kept) {
         return new PeerFacts(draining, ConditionCopies.only(circuits, kept), ConditionCopies.only(drains, kept));
     }

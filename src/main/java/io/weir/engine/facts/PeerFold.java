@@ -14,30 +14,30 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Applies the facts of the whole cluster. This node's own facts come back too, merged with what peers said meanwhile. A fact that
+ * Applies the cluster's shared facts. These include this node's own facts, merged with those of its peers. A fact that
  * is already known changes nothing.
  */
 final class PeerFold {
 
     private PeerFold() {}
 
-    static State folded(State state, ClusterUpdate news, long now) {
-        State next = news.draining()
+    static State folded(State state, ClusterUpdate update, long now) {
+        State next = update.draining()
                 .map(peers -> state.with(state.peers().withDraining(peers)))
                 .orElse(state);
         if (next.desired().isEmpty()) {
             return next;
         }
-        for (SharedFact.Kind kind : news.unshared()) {
+        for (SharedFact.Kind kind : update.unshared()) {
             next = switch (kind) {
                 case HEALTH -> HealthFold.withoutReports(next, now);
-                case CIRCUIT -> withoutPeerCircuits(next, news.self());
-                case DRAIN -> withoutPeerDrains(next, news.self(), now);
+                case CIRCUIT -> withoutPeerCircuits(next, update.self());
+                case DRAIN -> withoutPeerDrains(next, update.self(), now);
                 case FORCED -> next; // FactExchange releases the peers' overrides
             };
         }
         Set<ProxyTarget> present = ConfiguredTargets.of(next.desired().get(), next.observed());
-        ClusterUpdate known = news.only(present::contains);
+        ClusterUpdate known = update.only(present::contains);
         next = HealthFold.reported(next, known, now);
         next = forced(next, known);
         next = circuits(next, known, now);
@@ -77,27 +77,28 @@ final class PeerFold {
                 .with(state.peers().withDrains(known));
     }
 
-    private static State forced(State state, ClusterUpdate news) {
-        if (news.forced().isEmpty()) {
+    private static State forced(State state, ClusterUpdate update) {
+        if (update.forced().isEmpty()) {
             return state;
         }
         Map<ProxyTarget, Boolean> forced = new HashMap<>(state.conditions().forced());
-        news.forced()
+        update.forced()
                 .forEach((target, fact) ->
                         forced.compute(target, (_, _) -> fact.healthy().orElse(null)));
         return state.with(state.conditions().withForced(forced));
     }
 
-    private static State circuits(State state, ClusterUpdate news, long now) {
+    private static State circuits(State state, ClusterUpdate update, long now) {
         Map<ProxyTarget, SharedFact.Circuit> known = new HashMap<>(state.peers().circuits());
         Conditions conditions = state.conditions();
-        for (Map.Entry<ProxyTarget, SharedFact.Circuit> entry : news.circuits().entrySet()) {
+        for (Map.Entry<ProxyTarget, SharedFact.Circuit> entry :
+                update.circuits().entrySet()) {
             ProxyTarget target = entry.getKey();
             SharedFact.Circuit fact = entry.getValue();
             if (!fact.equals(known.put(target, fact))) {
                 CircuitBreaker breaker = state.breaker(target);
                 Circuit before = conditions.circuits().getOrDefault(target, Circuit.CLOSED);
-                conditions = TargetFold.with(conditions, target, before.on(event(fact, news), breaker, now), now);
+                conditions = TargetFold.with(conditions, target, before.on(event(fact, update), breaker, now), now);
             }
         }
         return known.equals(state.peers().circuits())
@@ -105,20 +106,20 @@ final class PeerFold {
                 : state.with(conditions).with(state.peers().withCircuits(known));
     }
 
-    private static Circuit.Event event(SharedFact.Circuit fact, ClusterUpdate news) {
+    private static Circuit.Event event(SharedFact.Circuit fact, ClusterUpdate update) {
         if (!fact.open()) {
             return new Circuit.Event.PeerClosed(fact.node());
         }
-        String why = fact.node().equals(news.self())
+        String why = fact.node().equals(update.self())
                 ? fact.why()
-                : fact.why() + " (seen by " + news.names().apply(fact.node()) + ")";
+                : fact.why() + " (seen by " + update.names().apply(fact.node()) + ")";
         return new Circuit.Event.PeerOpened(fact.held(), why);
     }
 
-    private static State drains(State state, ClusterUpdate news, long now) {
+    private static State drains(State state, ClusterUpdate update, long now) {
         Map<ProxyTarget, Elsewhere> known = new HashMap<>(state.peers().drains());
         Map<ProxyTarget, Drain> drains = new HashMap<>(state.conditions().drains());
-        news.drains().forEach((target, fact) -> {
+        update.drains().forEach((target, fact) -> {
             Optional<Elsewhere> before = Optional.ofNullable(known.get(target));
             boolean isSame = before.map(last -> last.drain().began().equals(fact.began()))
                     .orElse(false);
@@ -129,7 +130,7 @@ final class PeerFold {
                 known.put(target, new Elsewhere(fact, Map.of()));
                 Drain.Event.Start start = new Drain.Event.Start(
                         fact.timeout(),
-                        news.connections().getOrDefault(target, 0L),
+                        update.connections().getOrDefault(target, 0L),
                         state.peers().draining());
                 drains.merge(
                         target,
@@ -140,10 +141,10 @@ final class PeerFold {
         return known.equals(state.peers().drains()) ? state : withDrains(state, drains, known);
     }
 
-    private static State counts(State state, ClusterUpdate news) {
+    private static State counts(State state, ClusterUpdate update) {
         Map<ProxyTarget, Elsewhere> known = new HashMap<>(state.peers().drains());
         Map<ProxyTarget, Drain> drains = new HashMap<>(state.conditions().drains());
-        news.counts().forEach((target, counted) -> {
+        update.counts().forEach((target, counted) -> {
             Elsewhere before = known.get(target);
             if (before != null && before.drain().began().equals(counted.drain())) {
                 known.put(target, new Elsewhere(before.drain(), counted.connections()));

@@ -22,15 +22,15 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * The wanted configuration and the observed facts. Both are empty until they are known: a plan without them would tear down what
- * an earlier process left forwarding.
+ * The desired configuration and the observed facts. Both are empty until they are known, because a plan without them
+ * would tear down the forwarding that an earlier process left running.
  *
- * @param desired the configuration with all changes since
- * @param overrides interfaces the operator attached (true) or detached (false) beside the configuration
- * @param conditions what is known of single targets
- * @param adjustments what the conditions do to the weights of targets now
- * @param peers what was last heard of them
- * @param checks the results from which the health in the conditions follows
+ * @param desired the configuration, including all runtime changes
+ * @param overrides the interfaces that the operator attached (true) or detached (false)
+ * @param conditions the runtime state of the targets
+ * @param adjustments how the conditions currently change the targets' weights
+ * @param peers the facts last received from the peers
+ * @param checks the check results from which the health in the conditions is derived
  */
 public record State(
         Optional<Desired> desired,
@@ -53,7 +53,7 @@ public record State(
         Conditions conditions = restored.conditions();
         Map<ProxyTarget, PeerFacts.Elsewhere> drains = new HashMap<>();
         restored.drains().forEach((target, fact) -> {
-            if (conditions.isDrained(target)) { // else the fact had not reached the engine yet
+            if (conditions.isDrained(target)) { // otherwise the fact had not reached the engine yet
                 drains.put(target, new PeerFacts.Elsewhere(fact, Map.of()));
             }
         });
@@ -67,14 +67,14 @@ public record State(
                 new CheckResults(conditions.health(), Set.of(), Map.of()));
     }
 
-    /** The conditions that may be sent to peers: all but the health of targets to which this host has no route. */
+    /** The conditions that may be sent to peers. The health of targets to which this host has no route is left out. */
     public Conditions shareableConditions() {
         Map<ProxyTarget, HealthStatus> health = new HashMap<>(conditions.health());
         health.keySet().removeAll(checks.localFaults());
         return conditions.withHealth(health);
     }
 
-    /** Whether enough is known to say what the data path should hold. */
+    /** Whether the configuration and the interfaces are known, so that a plan can be made. */
     public boolean isComplete() {
         return desired.isPresent() && links().isPresent();
     }
@@ -170,7 +170,7 @@ public record State(
         return new State(desired, overrides, observed, conditions, adjustments, other, checks);
     }
 
-    /** With everything that depends on time updated. */
+    /** The state at this time, with recoveries and adjustments updated. */
     public State at(long now) {
         if (desired.isEmpty() || ConditionCopies.isEmpty(conditions) && checks.isEmpty() && adjustments.isEmpty()) {
             return this;
@@ -188,7 +188,7 @@ public record State(
                 checks);
     }
 
-    /** Forgets what was known of targets that are no longer configured. */
+    /** Discards the conditions of targets that are no longer configured. */
     private State withConfiguredTargetsOnly() {
         if (ConditionCopies.isEmpty(conditions) && peers.isEmpty() && checks.isEmpty() || desired.isEmpty()) {
             return this;

@@ -71,7 +71,7 @@ public final class StateFold {
                 state.desired().isEmpty() ? state : state.with(TargetFold.counted(state, counted, now));
             case Event.LinksChanged changed -> state.with(state.observed().withLinks(changed.links()));
             case Event.PathsChanged changed -> state.with(state.observed().withPaths(changed.interfaces()));
-            case Event.NetworkChanged _ -> state; // changes what the data path caches, not what it should hold
+            case Event.NetworkChanged _ -> state; // affects only the data path's caches, not the plan
             case Event.NamesResolved resolved ->
                 state.with(state.observed().withNames(resolved.addresses(), resolved.former()));
         };
@@ -85,8 +85,8 @@ public final class StateFold {
     }
 
     /**
-     * Refuses a new listener on a missing interface: its name is probably wrong. An interface that was there before may come
-     * back.
+     * Refuses a new listener on a missing interface, because its name is probably wrong. An interface that was already
+     * configured may come back.
      */
     private static Desired withInterfaces(Desired next, State state) {
         Set<String> known = new HashSet<>();

@@ -17,7 +17,7 @@ public final class TargetEndpoints {
 
     private TargetEndpoints() {}
 
-    /** Sorted, so that all nodes see the same order. Empty while a host name has no address. */
+    /** A target's endpoints, sorted so that all nodes have the same order. Empty while its host name is unresolved. */
     public static List<Endpoint> endpoints(Target target, Observed observed) {
         return switch (target.destination()) {
             case Destination.Fixed fixed -> List.of(fixed.endpoint());
@@ -33,7 +33,7 @@ public final class TargetEndpoints {
                 .toList();
     }
 
-    /** Endpoints that a proxy's host names had before and may have again. */
+    /** The endpoints that a proxy's host names had before and may return to. */
     static Stream<Endpoint> former(Proxy proxy, Observed observed) {
         return observed.former().isEmpty()
                 ? Stream.of()
@@ -44,7 +44,7 @@ public final class TargetEndpoints {
                                 : Stream.of());
     }
 
-    /** The endpoints of all groups, each once. */
+    /** The distinct endpoints of all of a proxy's groups. */
     public static Stream<Endpoint> endpoints(Proxy proxy, Observed observed) {
         return proxy.groups()
                 .flatMap(group -> group.targets().stream())
@@ -52,7 +52,7 @@ public final class TargetEndpoints {
                 .distinct();
     }
 
-    /** The endpoint as a target of each proxy that has it, or of the named proxy. */
+    /** Finds an endpoint among the targets of the named proxy, or of all proxies. */
     public static List<ProxyTarget> find(
             Desired desired, Optional<String> proxy, Endpoint endpoint, Observed observed) {
         return desired.proxies().stream()

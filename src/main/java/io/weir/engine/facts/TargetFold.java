@@ -23,16 +23,12 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Applies events of single targets: failed checks, counts, and the operator's commands. */
+/** Applies the events that concern individual targets: failed checks, counters, and the operator's commands. */
 final class TargetFold {
 
     private TargetFold() {}
 
-    /**
-     * Failed checks are errors of the circuit, like failed connections.
-     *
-     * @param state configured
-     */
+    /** Counts failed checks as circuit errors, like failed connections. The state must have a configuration. */
     static Conditions failed(State state, Event.ChecksFailed failed, long now) {
         Conditions conditions = state.conditions();
         Desired desired = state.desired().orElseThrow();
@@ -48,7 +44,7 @@ final class TargetFold {
         return conditions;
     }
 
-    /** @param state configured */
+    /** Applies the data path's counters to circuits and drains. The state must have a configuration. */
     static Conditions counted(State state, Event.Counted counted, long now) {
         Conditions before = state.conditions();
         Desired desired = state.desired().orElseThrow();
@@ -108,7 +104,10 @@ final class TargetFold {
         return with(conditions, target, before.on(new Circuit.Event.Counted(sample), breaker, now), now);
     }
 
-    /** A target begins to recover when its circuit closes. A closed circuit without errors is not kept. */
+    /**
+     * Applies a circuit transition. Closing starts the target's recovery. A closed circuit without errors is not
+     * stored.
+     */
     static Conditions with(Conditions conditions, ProxyTarget target, Transition<Circuit> to, long now) {
         Circuit before = conditions.circuits().getOrDefault(target, Circuit.CLOSED);
         Circuit after = to.state();

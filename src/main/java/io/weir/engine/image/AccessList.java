@@ -12,14 +12,15 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 
 /**
- * {@code :allow} and {@code :deny} of a proxy. Lists are told apart by their ids, so the prefixes of one need not be read back.
+ * The {@code :allow} and {@code :deny} lists of a proxy. Lists are compared by id, so their prefixes need not be read
+ * back from the kernel.
  *
- * @param id a checksum of both; 0 if there is neither
+ * @param id a checksum of both lists, or 0 if there are none
  */
 public record AccessList(long id, Optional<Prefixes> allowed, Optional<Prefixes> denied) {
     public static final AccessList NONE = known(0);
 
-    /** A list that the data path has. */
+    /** An installed list, of which only the id is known. */
     public static AccessList known(long id) {
         return new AccessList(id, Optional.empty(), Optional.empty());
     }
@@ -32,7 +33,7 @@ public record AccessList(long id, Optional<Prefixes> allowed, Optional<Prefixes>
         return new AccessList(id, allowed, denied);
     }
 
-    /** Gives each prefix with whether it allows. Where one comes twice, the later verdict holds. */
+    /** Passes each prefix to the consumer, with true for allow. If a prefix occurs twice, the later verdict wins. */
     public void forEach(BiConsumer<Cidr, Boolean> rule) {
         for (Family family : Family.values()) {
             rule.accept(new Cidr(new IpAddress(family, 0, 0), 0), allowed.isEmpty());

@@ -6,32 +6,32 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Port: the number of active flows of each target. The engine asks it before it reuses the index of a removed target, and during
- * drains.
+ * Counts the active flows of targets. The engine needs the counts during drains, and before it reuses the index of a
+ * removed target.
  */
 @FunctionalInterface
 public interface ActiveFlows {
 
     /**
-     * Flows that need the target's index: open, closing and half-open ones, and those of peers that this node may take over.
+     * The number of flows that use a target's index: open, closing and half-open flows, and shadows.
      *
-     * @param target its index
+     * @param target the target's index
      * @throws DataplaneException if the counters cannot be read
      */
     long flowsOn(int target);
 
     /**
-     * What a drain waits for: the open connections and half-open flows of one proxy to the target. An implementation that does not
-     * distinguish proxies counts those of all proxies.
+     * The number of open and half-open flows from one proxy to a target, which a drain waits for. By default, the flows
+     * of all proxies are counted.
      *
-     * @param proxy its number
+     * @param proxy the proxy's number
      */
     default long flowsOn(int proxy, int target) {
         return flowsOn(target);
     }
 
     /**
-     * The open connections whose proxy has none of these numbers, by the index of their target.
+     * The open connections of all proxies except these, by target index.
      *
      * @throws DataplaneException if the counters cannot be read
      */

@@ -5,7 +5,7 @@ import io.weir.model.Settings;
 import java.util.Map;
 import java.util.Optional;
 
-/** Port: the kernel's maps and hooks. Only the engine's thread calls it, so each map has one writer in user space. */
+/** The kernel's maps and hooks. Only the engine's thread calls this, so each map has one writer in user space. */
 public interface Dataplane extends AutoCloseable {
 
     /**
@@ -17,24 +17,24 @@ public interface Dataplane extends AutoCloseable {
     Image read();
 
     /**
-     * Carries out one write. Writes are idempotent.
+     * Applies one write. Writes are idempotent.
      *
-     * @throws DataplaneException if the kernel refused; the engine then reads back, and tries again later
+     * @throws DataplaneException if the kernel refuses. The engine then reads the maps back and retries later
      */
     void apply(Write write);
 
     /**
-     * The writes of a change are done, so the data path may remove what they have left unused.
+     * Removes entries that are unused after the writes of a change.
      *
-     * @throws DataplaneException if the kernel refused
+     * @throws DataplaneException if the kernel refuses
      */
     default void tidy() {}
 
     /**
-     * Loads what SNI routes need, unless it is there. If the kernel refuses it, such routes can be written all the same, and
-     * their listeners accept no connection.
+     * Loads the programs for SNI routes, unless they are loaded. If the kernel refuses them, SNI routes can still be
+     * written, but their listeners accept no connections.
      *
-     * @return why the kernel refuses it, and what to do
+     * @return why the kernel refuses the programs, with advice; empty on success
      * @throws DataplaneException if loading fails for another reason
      */
     default Optional<String> loadDelayedBinding() {
@@ -42,8 +42,8 @@ public interface Dataplane extends AutoCloseable {
     }
 
     /**
-     * How the data path is attached, by interface name. {@link Write.Attach} may ask for {@code AUTO}; this is the mode that was
-     * chosen, with the reason.
+     * The mode in which the data path is attached to each interface, by name. If {@link Write.Attach} asked for {@code
+     * AUTO}, this is the mode that was chosen.
      */
     default Map<String, Attachment> attachments() {
         return Map.of();
@@ -51,18 +51,18 @@ public interface Dataplane extends AutoCloseable {
 
     /**
      * @param mode the attached mode, never {@code AUTO}
-     * @param why one sentence for the operator
+     * @param why one sentence that explains the mode to the operator
      */
     record Attachment(Settings.XdpMode mode, String why) {}
 
     /**
-     * Links, addresses, routes or neighbours have changed: the data path must look up its cached next hops again.
+     * Invalidates the cached next hops, after links, addresses, routes or neighbours have changed.
      *
-     * @throws DataplaneException if the kernel refuses; the engine tries again
+     * @throws DataplaneException if the kernel refuses. The engine then retries
      */
     default void networkChanged() {}
 
-    /** Closes all descriptors. The data path stays as it is. */
+    /** Closes all file descriptors. The data path keeps forwarding. */
     @Override
     void close();
 }

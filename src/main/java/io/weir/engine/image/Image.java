@@ -15,16 +15,16 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The contents of the data path's maps and hooks, as they are or as they should be. Keys are those of the maps.
+ * The actual or desired contents of the data path's maps and hooks. The keys are those of the BPF maps.
  *
- * @param targets endpoints by index
- * @param slots contents of the Maglev tables by slice
- * @param groups slice of each group and family
- * @param services listeners
- * @param routes source routes and SNI routes
- * @param ports bit sets (PORT_* of bpf/abi/abi.h) by port number
+ * @param targets the endpoints, by index
+ * @param slots the contents of the Maglev tables, by slice
+ * @param groups the slice of each group and address family
+ * @param services the listeners
+ * @param routes the source routes and SNI routes
+ * @param ports the PORT_* bits of bpf/abi/abi.h, by port number
  * @param hooks how the data path is attached, by interface name
- * @param parameters timeouts and flags
+ * @param parameters the timeouts and flags
  */
 public record Image(
         Map<Integer, Endpoint> targets,
@@ -55,9 +55,10 @@ public record Image(
     }
 
     /**
-     * Target indices by slot, compared by content. Packed, because a boxed table of 655,373 slots would take 13 MB.
+     * The target index of each slot, compared by content. Packed, because a boxed table of 655,373 slots would take 13
+     * MB.
      *
-     * @param staying targets without a slot that keep the datagrams they have, because they are being drained
+     * @param staying the draining targets, which have no slot but keep their existing UDP flows
      */
     public record Slots(List<Integer> targets, List<Integer> staying) {
         public Slots {
@@ -73,7 +74,7 @@ public record Image(
             return new Slots(PackedIndices.copyOf(targets));
         }
 
-        /** A fresh array of the target indices, slot by slot. */
+        /** A new array with the target index of each slot. */
         public int[] toArray() {
             return PackedIndices.copyOf(targets).toArrayOfInts();
         }
@@ -82,11 +83,12 @@ public record Image(
     public record GroupKey(int group, IpAddress.Family family) {}
 
     /**
+     * The key of a listener.
+     *
      * @param address the VIP, or empty for any address on the interface
      * @param interfaceIndex the interface, or 0 with a VIP
-     * @param port the port, or the first of a block
-     * @param portBits 0: a listener on this port alone; otherwise of a listener on a range, for all ports with the same first so
-     *     many bits
+     * @param port the port, or the first port of a block
+     * @param portBits 0 for a single port. For a block of a port range, the number of leading bits that its ports share
      */
     public record ServiceKey(
             Optional<IpAddress> address, int interfaceIndex, int port, int portBits, Protocol protocol) {
@@ -96,7 +98,7 @@ public record Image(
             this(address, interfaceIndex, port, 0, protocol);
         }
 
-        /** A listener on one port, or a block of a listener's range. */
+        /** The keys for a port range: one for a single port, otherwise one for each block. */
         public static List<ServiceKey> of(
                 Optional<IpAddress> address, int interfaceIndex, PortRange ports, Protocol protocol) {
             return ports.isOnePort()
@@ -118,17 +120,17 @@ public record Image(
 
     public record Service(int proxy, int group, ServiceOptions options) {}
 
-    /** Which connections of a proxy a route takes. */
+    /** The key of a route, which selects connections of a proxy. */
     public sealed interface Match {
         int proxy();
     }
 
-    /** @param name as {@link io.weir.model.SniRoute} has it */
+    /** @param name the server name, normalized as in {@link io.weir.model.SniRoute} */
     public record SniKey(int proxy, String name) implements Match {}
 
     public record RouteKey(int proxy, Cidr source) implements Match {
 
-        /** Written by hand for speed, as in {@link IpAddress}. */
+        /** Hand-written for speed, as in {@link IpAddress}. */
         @Override
         public boolean equals(Object other) {
             return this == other || other instanceof RouteKey key && proxy == key.proxy && source.equals(key.source);
@@ -143,20 +145,20 @@ public record Image(
     public record Route(int group, boolean persistent) {}
 
     /**
-     * @param interfaceIndex the interface it is attached to
-     * @param mode the wanted mode, or the attached one when read back
+     * @param interfaceIndex the interface that the data path is attached to
+     * @param mode the desired mode or, in an image that was read back, the actual one
      */
     public record Hook(int interfaceIndex, Settings.XdpMode mode) {}
 
     /**
-     * The settings map, without the generation, which the data path raises itself.
+     * The contents of the settings map, except for the generation, which the data path increments itself.
      *
-     * @param ranges a bit for each 1,024 ports of which listeners with several ports have some
-     * @param hashKey the secret for the choice of a target
-     * @param guarded interfaces by which clients reach targets only through listeners
-     * @param maxConnections of the targets that have a limit, by their indices
-     * @param retiring the interfaces that are attached only for the connections of former listeners, by index. The values are the
-     *     numbers of the proxies that have listened there and still exist
+     * @param ranges one bit for each block of 1,024 ports that overlaps a listener's port range
+     * @param hashKey the secret for choosing a target
+     * @param guarded the interfaces on which clients can reach targets only through listeners
+     * @param maxConnections the connection limits of targets, by index
+     * @param retiring the interfaces that stay attached only for the connections of former listeners, by index. The
+     *     values are the numbers of the existing proxies that listened there
      */
     public record Parameters(
             Settings.Timeouts timeouts,
@@ -175,19 +177,19 @@ public record Image(
             guarded = Set.copyOf(guarded);
         }
 
-        /** Without listeners that have several ports, and without guards. */
+        /** Parameters without port ranges or guards. */
         public Parameters(Settings.Timeouts timeouts, boolean events, boolean totals, int seed, RateLimits limits) {
             this(timeouts, events, totals, seed, limits, 0, HashKey.NONE, Set.of(), Map.of(), Map.of());
         }
 
-        /** With what other maps than the settings hold. */
+        /** A copy with the parts that are stored in other maps than the settings map. */
         public Parameters with(
                 Set<Integer> interfaces, Map<Integer, Integer> connections, Map<Integer, Set<Integer>> retiring) {
             return new Parameters(
                     timeouts, events, totals, seed, limits, ranges, hashKey, interfaces, connections, retiring);
         }
 
-        /** Without limits of new connections. */
+        /** Parameters without rate limits. */
         public Parameters(Settings.Timeouts timeouts, boolean events, boolean totals, int seed) {
             this(timeouts, events, totals, seed, RateLimits.NONE);
         }

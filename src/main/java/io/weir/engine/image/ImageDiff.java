@@ -25,8 +25,8 @@ public final class ImageDiff {
             Comparator.comparing(GroupKey::group).thenComparing(GroupKey::family);
 
     /**
-     * The route that wins is added first and removed last. Otherwise a wildcard would get, for a moment, connections that it has
-     * neither before the change nor after it.
+     * The most specific route is added first and removed last. Otherwise a wildcard would briefly get connections that
+     * it matches neither before nor after the change.
      */
     private static final Comparator<Image.Match> PRECEDENCE = Comparator.comparingInt(match -> switch (match) {
         case Image.SniKey key -> key.name().startsWith("*") ? 1 : 0;

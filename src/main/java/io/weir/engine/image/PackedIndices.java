@@ -13,7 +13,7 @@ final class PackedIndices extends AbstractList<Integer> implements RandomAccess 
 
     private PackedIndices(int[] values) {
         this.values = values;
-        this.hash = Arrays.hashCode(values); // what List.hashCode says of the same integers
+        this.hash = Arrays.hashCode(values); // equals List.hashCode of the same integers
     }
 
     static PackedIndices copyOf(int[] values) {

@@ -20,12 +20,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The options of a proxy as the data path gets them, in {@code struct service}. The engine compares and writes this record as a
- * whole. It has only what the data path holds, so that what is read back from a map equals what was written.
+ * A proxy's options in the data path's {@code struct service}. The engine compares and writes this record as a whole.
+ * It has only fields that the data path stores, so that reading it back gives an equal record.
  *
- * @param helloTimeout how long a client may say nothing; zero for a listener that reads no hello
- * @param sources the source addresses that the configuration lists, sorted
- * @param guePort 0 without GUE
+ * @param helloTimeout how long to wait for a client's TLS hello; zero if the listener does not read one
+ * @param sources the configured source addresses, sorted
+ * @param guePort the GUE port, or 0 without GUE
  */
 public record ServiceOptions(
         Set<Flag> flags,
@@ -39,10 +39,16 @@ public record ServiceOptions(
     /** No option is set. */
     public static final ServiceOptions NONE = new ServiceOptions(Set.of(), Duration.ZERO);
 
-    /** Protocols in which the server speaks first wait this long. A far client can send a lost hello twice more meanwhile. */
+    /**
+     * Protocols in which the server speaks first are delayed this long. It lets a distant client retransmit a lost
+     * hello twice.
+     */
     private static final Duration HELLO_TIMEOUT = Duration.ofSeconds(3);
 
-    /** A silent client that will be rejected may take longer: browsers open connections long before they use them. */
+    /**
+     * The timeout if silent clients are rejected. It is longer, because browsers open connections long before using
+     * them.
+     */
     private static final Duration HELLO_TIMEOUT_BEFORE_REJECT = Duration.ofSeconds(30);
 
     /** {@code enum service_flag}, in the order of its bits. Pinned maps store them, so add new flags at the end. */
@@ -72,17 +78,17 @@ public record ServiceOptions(
         sources = List.copyOf(sources);
     }
 
-    /** Without source addresses. */
+    /** Options without source addresses. */
     public ServiceOptions(Set<Flag> flags, Duration helloTimeout) {
         this(flags, helloTimeout, List.of(), 0);
     }
 
-    /** Without anything but flags for the choice of a target. */
+    /** Options without retries, access lists or per-proxy flow options. */
     public ServiceOptions(Set<Flag> flags, Duration helloTimeout, List<IpAddress> sources, int guePort) {
         this(flags, helloTimeout, sources, guePort, 0, AccessList.NONE, ProxyOptions.NONE);
     }
 
-    /** {@code struct proxy_options}. A timeout of 0 stands for none of its own. */
+    /** {@code struct proxy_options}. A timeout of 0 means that the global timeout applies. */
     public record ProxyOptions(
             long establishedSeconds,
             long udpSeconds,

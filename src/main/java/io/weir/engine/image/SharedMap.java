@@ -14,8 +14,8 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable map in pieces. A changed copy shares all other pieces with the original. So the cost of a change, and of comparing
- * two versions, depends on the size of the change and not of the map.
+ * An immutable map that is split into pieces. A modified copy shares all unchanged pieces with the original. So the
+ * cost of a change, and of comparing two versions, depends on the size of the change and not on that of the map.
  */
 public final class SharedMap<K, V> extends AbstractMap<K, V> {
 
@@ -59,7 +59,7 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
         return rest;
     }
 
-    /** A working copy. */
+    /** Starts a mutable copy. */
     public Edit<K, V> edit() {
         return new Edit<>(this);
     }
@@ -105,7 +105,7 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
         };
     }
 
-    /** A copy that is being changed. */
+    /** A mutable copy. */
     public static final class Edit<K, V> {
         private final SharedMap<K, V> before;
         private List<Map<K, V>> pieces;

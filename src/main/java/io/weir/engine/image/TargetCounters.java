@@ -5,7 +5,7 @@ import io.weir.engine.Tally;
 import java.util.Map;
 import java.util.Set;
 
-/** Port: the counters of targets, for circuit breakers. */
+/** Reads the counters of targets, for circuit breakers. */
 @FunctionalInterface
 public interface TargetCounters {
 
@@ -13,8 +13,9 @@ public interface TargetCounters {
     TargetCounters NONE = targets -> Map.of();
 
     /**
-     * @param targets their indices
-     * @return counters by index; unknown targets are absent
+     * Reads the counters of the targets with these indices.
+     *
+     * @return the counters by index; unknown targets are absent
      * @throws DataplaneException if the counters cannot be read
      */
     Map<Integer, Tally> tallies(Set<Integer> targets);

@@ -12,7 +12,7 @@ public sealed interface Write {
     /** Fills a slice that no group uses. */
     record PutSlots(Image.Slice slice, Image.Slots slots) implements Write {}
 
-    /** Switches a group to a slice, in one store; {@link Image.Slice#EMPTY} removes it. */
+    /** Switches a group to a slice atomically. {@link Image.Slice#EMPTY} removes the group. */
     record PutGroup(Image.GroupKey group, Image.Slice slice) implements Write {}
 
     record PutService(Image.ServiceKey key, Image.Service service) implements Write {}
@@ -27,12 +27,14 @@ public sealed interface Write {
 
     record RemoveSniRoute(Image.SniKey key) implements Write {}
 
-    /** @param bits PORT_* of bpf/abi/abi.h, 0 to clear */
+    /** @param bits the PORT_* bits of bpf/abi/abi.h, or 0 to clear the port */
     record PutPort(int port, int bits) implements Write {}
 
     record PutParameters(Image.Parameters parameters) implements Write {}
 
-    /** Attaches the data path to an interface, or changes its mode. Does nothing if it is attached so already. */
+    /**
+     * Attaches the data path to an interface, or changes its mode. Does nothing if it is already attached in that mode.
+     */
     record Attach(String interfaceName, Image.Hook hook) implements Write {}
 
     record Detach(String interfaceName) implements Write {}

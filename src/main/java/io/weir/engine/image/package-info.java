@@ -1,5 +1,5 @@
 /**
- * What the data path holds, as values: maps, slices of tables and hooks; the writes that lead from one image to the next; and the
- * ports by which the engine writes and counts. Uses only the model.
+ * The contents of the data path as values (maps, table slices and hooks), the writes that turn one image into the next,
+ * and the interfaces through which the engine writes and counts. Uses only the model.
  */
 package io.weir.engine.image;

@@ -1,10 +1,10 @@
 package io.weir.engine.loop;
 
 /**
- * When to try again: after 100 ms, twice as long each time, at most 10 s.
+ * Exponential backoff, from 100 ms to 10 s.
  *
- * @param failures in a row
- * @param retryAt milliseconds of the engine's clock
+ * @param failures the number of consecutive failures
+ * @param retryAt the time of the next attempt, in milliseconds of the engine's clock
  */
 record Backoff(int failures, long retryAt) {
 

@@ -20,11 +20,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 
 /**
- * One thread owns the state: it takes events from the mailbox, lets the {@link Reconciliation} act on them and publishes a {@link
- * Snapshot}. All other threads only send events. Tests run the loop without a thread: {@link #runOnce} is one turn.
+ * Runs the thread that owns the state. It takes events from the mailbox, passes them to the {@link Reconciliation} and
+ * publishes a {@link Snapshot}. All other threads only send events. Tests call {@link #runOnce} instead of starting the
+ * thread.
  *
- * <p>Nothing is written before a configuration and the interfaces are known: until then, the data path of an earlier process goes
- * on.
+ * <p>Nothing is written until a configuration and the interfaces are known. Until then, the data path of an earlier
+ * process keeps forwarding.
  */
 public final class Engine implements AutoCloseable {
 
@@ -44,31 +45,29 @@ public final class Engine implements AutoCloseable {
     private volatile long lastTurn;
     private Optional<Thread> thread = Optional.empty();
 
-    /**
-     * @param clock milliseconds that never go back
-     */
+    /** @param clock a monotonic clock, in milliseconds */
     public Engine(
             Dataplane dataplane, ActiveFlows activeFlows, TargetCounters tallies, LongSupplier clock, Outbox outbox) {
         this.reconciliation = new Reconciliation(dataplane, activeFlows, tallies, publisher, outbox);
         this.clock = clock;
     }
 
-    /** Without peers, with the system's monotonic clock. */
+    /** An engine without peers, on the system's monotonic clock. */
     public Engine(Dataplane dataplane, ActiveFlows activeFlows, TargetCounters tallies) {
         this(dataplane, activeFlows, tallies, Outbox.NONE);
     }
 
-    /** With the system's monotonic clock. */
+    /** An engine on the system's monotonic clock. */
     public Engine(Dataplane dataplane, ActiveFlows activeFlows, TargetCounters tallies, Outbox outbox) {
         this(dataplane, activeFlows, tallies, () -> System.nanoTime() / 1_000_000, outbox);
     }
 
     /**
-     * Sends a command; does not block.
+     * Sends a command without blocking.
      *
-     * @return the first snapshot after the data path has the change. Fails with {@link RefusedException} if the command
-     *     contradicts the state or if too many wait; nothing has changed then. Fails with {@link DataplaneException} if the
-     *     kernel refused; the engine then tries again.
+     * @return the first snapshot after the change is installed. Fails with {@link RefusedException} if the command
+     *     contradicts the state or the mailbox is full; then nothing has changed. Fails with {@link DataplaneException}
+     *     if the kernel refused; then the engine retries.
      */
     public CompletableFuture<Snapshot> submit(Command command) {
         return mailbox.put(command);
@@ -79,12 +78,12 @@ public final class Engine implements AutoCloseable {
         mailbox.put(fact);
     }
 
-    /** The latest; immutable. */
+    /** The latest snapshot. */
     public Snapshot snapshot() {
         return publisher.latest();
     }
 
-    /** The state behind the latest snapshot, with what programs do not see; immutable. */
+    /** The internal state behind the latest snapshot. Immutable. */
     public State state() {
         return publisher.latestState();
     }
@@ -92,11 +91,11 @@ public final class Engine implements AutoCloseable {
     /**
      * Waits for a snapshot of another generation.
      *
-     * @return the latest; of the same generation if none came in time or the engine was closed
-     * @throws InterruptedException if the thread was interrupted while it waited
+     * @return the latest snapshot, which has the same generation after a timeout or if the engine was closed
+     * @throws InterruptedException if the thread is interrupted while waiting
      */
-    public Snapshot awaitAfter(long generation, Duration patience) throws InterruptedException {
-        return publisher.awaitAfter(generation, patience);
+    public Snapshot awaitAfter(long generation, Duration timeout) throws InterruptedException {
+        return publisher.awaitAfter(generation, timeout);
     }
 
     public boolean isClosed() {
@@ -108,7 +107,7 @@ public final class Engine implements AutoCloseable {
         return clock.getAsLong();
     }
 
-    /** When the loop last ended a turn, in milliseconds of the engine's clock. */
+    /** When the loop last finished an iteration, in milliseconds of the engine's clock. */
     public long lastTurn() {
         return lastTurn;
     }
@@ -128,7 +127,7 @@ public final class Engine implements AutoCloseable {
         return notices.subscribe(capacity, kind);
     }
 
-    /** Subscribes to changes of routes. Those of one snapshot come together. */
+    /** Subscribes to route changes. All changes of one snapshot arrive as one list. */
     public Subscription<List<RouteChange>> subscribeRoutes(int capacity) {
         return routes.subscribe(capacity);
     }
@@ -158,22 +157,22 @@ public final class Engine implements AutoCloseable {
     }
 
     /**
-     * One turn of the loop: handles what waits in the mailbox and what is due.
+     * Runs one iteration of the loop: handles queued events and due timers.
      *
-     * @param now milliseconds of the same clock each time
-     * @return how many events it took
+     * @param now the time in milliseconds, always from the same clock
+     * @return the number of events that were handled
      */
     public int runOnce(long now) {
         long generation = publisher.latest().generation();
         int taken = reconciliation.turn(mailbox, now);
         lastTurn = now;
         if (publisher.latest().generation() != generation) {
-            publisher.wake(); // wake observers after callers, who need the processor first
+            publisher.wake(); // after the commands were answered, because their callers need the CPU first
         }
         return taken;
     }
 
-    /** Ends the loop and refuses waiting commands. The data path goes on. */
+    /** Stops the loop and refuses queued commands. The data path keeps forwarding. */
     @Override
     public void close() {
         closed = true;

@@ -22,13 +22,13 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Writes images to the data path and remembers what is installed. A hook that cannot be attached (another program is there, or
- * the driver refuses) does not stop the other writes. Any other failure ends the attempt; then the maps are read back before the
- * next one.
+ * Writes images to the data path and remembers what is installed. If a hook cannot be attached, because another program
+ * is attached or the driver refuses, the other writes continue. Any other failure ends the attempt, and the maps are
+ * read back before the next one.
  */
 final class Installer {
 
-    /** @param wanted what was refused; a different index or mode is tried at once */
+    /** @param wanted the hook that was refused, or empty for a detach. A different index or mode is tried at once */
     private record HookFailure(Optional<Hook> wanted, String message, Backoff backoff) {}
 
     private final Dataplane dataplane;
@@ -48,10 +48,10 @@ final class Installer {
     }
 
     /**
-     * A proxy that got its first SNI route would stop serving on a kernel that refuses delayed binding. The first configuration is
-     * taken all the same, so that its other proxies serve.
+     * Refuses a change that gives a proxy its first SNI route if the kernel refuses delayed binding, because the proxy
+     * would stop serving. The first configuration is accepted anyway, so that its other proxies serve.
      *
-     * @throws RefusedException if the change does that
+     * @throws RefusedException if the change is refused
      */
     void requireServable(Optional<Desired> before, Optional<Desired> after) {
         if (before.isEmpty() || after.isEmpty()) {
@@ -81,10 +81,10 @@ final class Installer {
     }
 
     /**
-     * Writes what differs.
+     * Writes the differences between the installed image and this one.
      *
-     * @return new failures of hooks by interface, one line each
-     * @throws DataplaneException if another write failed
+     * @return the error of each hook that newly failed, by interface
+     * @throws DataplaneException if any other write fails
      */
     Map<String, String> install(Image image, long now) {
         Image before = installed();
@@ -93,8 +93,7 @@ final class Installer {
         Map<String, String> newFailures = new TreeMap<>();
         for (Write write : writes(before, image)) {
             if (write instanceof Write.Detach detach && !newFailures.isEmpty()) {
-                // A command that replaced this interface may be undone, because the new one failed. Detach it at the
-                // next turn.
+                // The replacement interface failed, so the command may be rolled back. Detach in the next iteration.
                 restore(hooks, detach.interfaceName(), before);
                 continue;
             }
@@ -115,8 +114,8 @@ final class Installer {
     }
 
     /**
-     * All differences. Hooks that failed are written again, because the kernel may have changed them although it reported an
-     * error.
+     * The writes for all differences. Failed hooks are written again, because the kernel may have changed them despite
+     * the error.
      */
     private List<Write> writes(Image before, Image image) {
         List<Write> writes = new ArrayList<>(ImageDiff.diff(before, image));
@@ -129,7 +128,7 @@ final class Installer {
         return writes;
     }
 
-    /** The interface's name if the hook could not be set. */
+    /** Attaches or detaches a hook. Returns the interface's name if that fails. */
     private Optional<String> hook(
             Write write, String name, Optional<Hook> wanted, long now, Map<String, String> newFailures) {
         Optional<Backoff> again = Optional.ofNullable(hookFailures.get(name))
@@ -175,12 +174,12 @@ final class Installer {
                 image.parameters());
     }
 
-    /** @throws DataplaneException if the data path cannot be told */
+    /** @throws DataplaneException if the kernel refuses */
     void networkChanged() {
         dataplane.networkChanged();
     }
 
-    /** When a hook that failed should be tried again: {@link Long#MAX_VALUE} when none did. */
+    /** When a failed hook should be retried, or {@link Long#MAX_VALUE} if none has failed. */
     long retryAt() {
         return hookFailures.values().stream()
                 .mapToLong(failure -> failure.backoff().retryAt())
@@ -188,18 +187,18 @@ final class Installer {
                 .orElse(Long.MAX_VALUE);
     }
 
-    /** An unresolved failure of a hook. */
+    /** The error of a hook that is still failing, if any. */
     Optional<String> hookError() {
         return hookFailures.values().stream().map(HookFailure::message).sorted().findFirst();
     }
 
-    /** The results of the hooks, for the snapshot. */
+    /** The state of the hooks, for the snapshot. */
     SnapshotBuilder.HookOutcome outcome() {
-        Map<String, Dataplane.Attachment> said = dataplane.attachments();
+        Map<String, Dataplane.Attachment> reported = dataplane.attachments();
         Map<String, Dataplane.Attachment> attached = new HashMap<>();
         installed.ifPresent(image -> image.hooks()
                 .forEach((name, hook) -> attached.put(
-                        name, said.getOrDefault(name, new Dataplane.Attachment(hook.mode(), "as configured")))));
+                        name, reported.getOrDefault(name, new Dataplane.Attachment(hook.mode(), "as configured")))));
         Map<String, String> failures = new HashMap<>();
         hookFailures.forEach((name, failure) -> failures.put(name, failure.message()));
         return new SnapshotBuilder.HookOutcome(attached, failures);

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Events that wait for the engine's thread: at most 4,096 commands, and the latest fact of each kind. */
+/** The queue of the engine's thread: at most 4,096 commands, and one merged fact of each kind. */
 final class Mailbox {
 
     static final int CAPACITY = 4096;
@@ -27,7 +27,7 @@ final class Mailbox {
     private final Map<Class<? extends Fact>, Fact> facts = new LinkedHashMap<>();
     private boolean closed;
 
-    /** The answer fails at once if the mailbox is full. */
+    /** Queues a command. The answer fails at once if the mailbox is full or closed. */
     synchronized CompletableFuture<Snapshot> put(Command command) {
         if (closed) {
             return CompletableFuture.failedFuture(closed());
@@ -54,8 +54,8 @@ final class Mailbox {
     }
 
     /**
-     * Groups commands in their order. A command that may have to be undone is alone in its batch, so that no other command is
-     * undone with it. Returns at least one batch.
+     * Splits commands into batches, in order. A command that may have to be rolled back gets its own batch, so that no
+     * other command is rolled back with it. Returns at least one batch.
      */
     static List<List<PendingCommand>> batches(List<PendingCommand> commands) {
         List<List<PendingCommand>> batches = new ArrayList<>();
@@ -97,7 +97,7 @@ final class Mailbox {
         }
     }
 
-    /** Refuses waiting commands and all later ones. */
+    /** Refuses all queued and later commands. */
     void close() {
         synchronized (this) {
             closed = true;

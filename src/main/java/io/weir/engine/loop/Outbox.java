@@ -8,12 +8,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The port to the peers: this node's own decisions. The engine's thread calls it after each turn; it must not block. Facts of
- * peers arrive as {@link ClusterUpdate}.
+ * Sends this node's decisions to its peers. The engine's thread calls it after each iteration, so it must not block.
+ * The peers' facts arrive as {@link ClusterUpdate}.
  */
 public interface Outbox {
 
-    /** A node without peers. */
+    /** For a node without peers. */
     Outbox NONE = new Outbox() {
         @Override
         public void decided(List<Decision> decisions) {}
@@ -27,9 +27,9 @@ public interface Outbox {
 
     void decided(List<Decision> decisions);
 
-    /** @param overrides of health by the operator; empty: released */
+    /** @param overrides the operator's health overrides; an empty value releases one */
     void forced(Map<ProxyTarget, Optional<Boolean>> overrides);
 
-    /** @param remaining connections this node has left on drained targets */
+    /** @param remaining this node's remaining connections to drained targets */
     void counted(Map<ProxyTarget, Long> remaining);
 }

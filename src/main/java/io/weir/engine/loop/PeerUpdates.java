@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Collects what the peers must know of one turn of the engine, and sends it after the turn. */
+/** Collects the decisions of one engine iteration, and sends them to the peers afterwards. */
 final class PeerUpdates {
 
     private final Outbox outbox;
@@ -26,7 +26,9 @@ final class PeerUpdates {
         this.outbox = outbox;
     }
 
-    /** @param conditions after the peers' facts were applied: later changes are this node's own decisions */
+    /**
+     * @param conditions the conditions after the peers' facts were applied. Later changes are this node's own decisions
+     */
     void begin(Conditions conditions) {
         checked.clear();
         failedChecks.clear();
@@ -45,8 +47,8 @@ final class PeerUpdates {
     }
 
     /**
-     * Sends what has changed, and begins anew. A circuit that failed checks have opened is left out: peers hear of the failure and
-     * check for themselves, but they could not refute an open circuit.
+     * Sends the changes and starts a new collection. A circuit that was opened by failed checks is left out: peers can
+     * verify a reported check failure themselves, but could not refute an open circuit.
      */
     void send(State after) {
         List<Decision> decisions = new ArrayList<>(checked);

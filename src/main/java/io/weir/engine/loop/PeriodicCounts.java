@@ -75,9 +75,9 @@ final class PeriodicCounts {
     }
 
     /**
-     * The counts that are due now.
+     * Reads the counters that are due.
      *
-     * @throws DataplaneException if the counters cannot be read; the next interval tries again
+     * @throws DataplaneException if the counters cannot be read. They are retried after the next interval
      */
     Optional<Event.Counted> due(State state, Optional<ImagePlan> plan, long now) {
         if (state.desired().isEmpty()) {
@@ -141,7 +141,7 @@ final class PeriodicCounts {
         return connections;
     }
 
-    /** The indices of a target. Searched once for all proxies, of which there may be a thousand. */
+    /** The indices of a target. They are searched once for all proxies, because there may be a thousand proxies. */
     private static List<Integer> indices(Endpoint target, Numbers numbers) {
         return numbers.targets().entrySet().stream()
                 .filter(entry -> entry.getValue().equals(target))
@@ -150,8 +150,8 @@ final class PeriodicCounts {
     }
 
     /**
-     * A proxy gets a new number when its listener changes, and nothing stores its former numbers. So every drain of a target also
-     * waits for the target's connections whose number belongs to no proxy.
+     * The connections whose proxy number is no longer in use, by target index. A proxy gets a new number when its
+     * listener changes, and former numbers are not stored. So every drain of a target also waits for these connections.
      */
     private Map<Integer, Long> ofFormerProxies(Numbers numbers) {
         return activeFlows.flowsOfOtherProxies(Set.copyOf(numbers.proxies().values()));
@@ -163,7 +163,6 @@ final class PeriodicCounts {
                 .sum();
     }
 
-    /** The counters of each target. */
     private Map<Endpoint, Tally> tallies(Map<Integer, Endpoint> targets) {
         Map<Endpoint, Tally> result = new HashMap<>();
         tallies.tallies(Set.copyOf(targets.keySet())).forEach((index, tally) -> {
@@ -200,7 +199,7 @@ final class PeriodicCounts {
         return state.conditions().drains().values().stream().anyMatch(PeriodicCounts::isCounted);
     }
 
-    /** Counts go on after the timeout until the last connection has ended: then the operator can remove the target. */
+    /** Counting continues after the timeout, so that the operator can see when the last connection has ended. */
     private static boolean isCounted(Drain drain) {
         return drain instanceof Drain.Draining
                 || drain instanceof Drain.TimedOut && drain.course().current() > 0;

@@ -23,14 +23,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings the data path in line with the configuration, turn by turn: folds events into the state, plans the image, writes the
- * differences, and answers commands. Used by one thread only.
+ * Brings the data path in line with the configuration. Each iteration applies events to the state, plans the image,
+ * writes the differences, and answers commands. Used by one thread only.
  */
 final class Reconciliation {
 
     private static final Logger LOG = LoggerFactory.getLogger(Reconciliation.class);
 
-    /** Most commands that share one plan. */
+    /** Maximum number of commands that share one plan. */
     private static final int BATCH = 256;
 
     private final Installer installer;
@@ -43,7 +43,7 @@ final class Reconciliation {
     private State state = State.UNKNOWN;
     private Optional<ImagePlan> plan = Optional.empty();
     private Backoff backoff = Backoff.NONE;
-    /** Whether the data path must still be told. */
+    /** Whether a network change must still be reported to the data path. */
     private boolean networkChanged;
 
     private long countsAt = Long.MAX_VALUE;
@@ -73,7 +73,7 @@ final class Reconciliation {
         return Math.min(retryAt, countsAt);
     }
 
-    /** Handles what waits in the mailbox and what is due. Returns the number of events. */
+    /** Handles queued events and due timers. Returns the number of events. */
     int turn(Mailbox mailbox, long now) {
         List<PendingCommand> commands = List.of();
         List<Fact> facts = mailbox.takeFacts();
@@ -82,7 +82,7 @@ final class Reconciliation {
             reportNetworkChange(now);
             commands = isReady() ? mailbox.takeCommands(BATCH) : List.of();
             List<Fact> late = commands.isEmpty() ? List.of() : mailbox.takeFacts();
-            if (!late.isEmpty()) { // a command relies on the facts that its caller has told before it
+            if (!late.isEmpty()) { // a command may rely on facts that its caller sent before it
                 sendToPeers();
                 fold(late, now);
             }
@@ -98,7 +98,7 @@ final class Reconciliation {
         return facts.size() + commands.size();
     }
 
-    /** Publishing may fail for the same reason. The next turn publishes then. */
+    /** Publishes after an internal error. If that fails too, the next iteration publishes. */
     private void publishAfter(RuntimeException broken) {
         try {
             publish();
@@ -107,7 +107,7 @@ final class Reconciliation {
         }
     }
 
-    /** Folds the peers' facts first: later changes are this node's own decisions. */
+    /** Applies the peers' facts first, so that all later changes count as this node's own decisions. */
     private void fold(List<Fact> facts, long now) {
         peerUpdates.begin(state.conditions());
         for (Fact fact : facts) {
@@ -134,7 +134,7 @@ final class Reconciliation {
         }
     }
 
-    /** If this fails, the next turn tries again, within a second. */
+    /** If this fails, the next iteration retries within a second. */
     private void reportNetworkChange(long now) {
         if (networkChanged) {
             try {
@@ -146,7 +146,7 @@ final class Reconciliation {
         }
     }
 
-    /** @return whether time or counts may have changed something */
+    /** Reads the counters if they are due. Returns whether the state may have changed. */
     private boolean count(long now) {
         boolean isDue = countsAt <= now;
         try {
@@ -217,7 +217,7 @@ final class Reconciliation {
                 installer.installed(), idle, () -> retirementChecks.oldestFlows(now), retirementChecks.isDue(now));
     }
 
-    /** @return new failures of hooks by interface */
+    /** Installs the plan, and returns the errors of hooks that newly failed, by interface. */
     private Map<String, String> install(long now) {
         Map<String, String> hookErrors =
                 plan.isPresent() ? installer.install(plan.get().image(), now) : Map.of();
@@ -226,12 +226,12 @@ final class Reconciliation {
         return hookErrors;
     }
 
-    /** Before the first configuration there is nothing to restore. */
+    /** Whether a failure must be rolled back. Before the first configuration there is nothing to restore. */
     private static boolean mustRollBack(List<PendingCommand> commands, State before) {
         return before.isComplete() && commands.stream().anyMatch(command -> command.event() instanceof Event.Replace);
     }
 
-    /** Restores the previous state. Writes that fail now are tried again. */
+    /** Restores the previous state. Writes that fail here are retried later. */
     private void rollBack(State before, long now) {
         state = before;
         try {
@@ -293,8 +293,8 @@ final class Reconciliation {
     }
 
     /**
-     * Failures that concern the caller. An interface that only the routing table named does not fail a command: replies from
-     * there are translated where they leave the host.
+     * The hook errors that fail a command. An interface that was found only through the routing table does not count,
+     * because its replies are still translated where they leave the host.
      */
     private List<String> commandErrors(Map<String, String> hookErrors) {
         return hookErrors.entrySet().stream()

@@ -41,7 +41,7 @@ final class RouteChanges {
         return List.copyOf(changes);
     }
 
-    /** What had a name before, and what has it now. At least one is present. */
+    /** The old and the new version of a named item. At least one is present. */
     private record Versions<T>(String name, Optional<T> before, Optional<T> after) {
         <U> Versions<U> map(Function<T, U> part) {
             return new Versions<>(name, before.map(part), after.map(part));
@@ -50,7 +50,7 @@ final class RouteChanges {
 
     /** How a route chooses a target. */
     private record Choice(Group group, boolean persistent) {
-        /** Another order of the targets is no change, as in the lines of a reload. */
+        /** The order of the targets is ignored, as in the report of a reload. */
         boolean isLike(Choice other) {
             return equals(other)
                     || persistent == other.persistent
@@ -73,7 +73,9 @@ final class RouteChanges {
         return differing(lists.before().orElse(List.of()), lists.after().orElse(List.of()), naming);
     }
 
-    /** Leaves out what is the same object in both, so that one change among many routes does not hash them all. */
+    /**
+     * Skips items that are the same object in both lists, so that one change among many routes does not hash them all.
+     */
     private static <T> List<Versions<T>> differing(List<T> before, List<T> after, Function<T, String> naming) {
         int[] positions = Alignment.of(before, after);
         Map<String, T> gone = new LinkedHashMap<>();

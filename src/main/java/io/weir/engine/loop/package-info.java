@@ -1,6 +1,6 @@
 /**
- * The loop: one thread takes commands and facts from its mailbox, folds them, plans, writes what differs, answers, and
- * publishes a snapshot. Owns the state. Reaches the kernel only through the ports in {@code image}, and peers through
- * {@link io.weir.engine.loop.Outbox}.
+ * The engine's loop. One thread takes commands and facts from its mailbox, applies them to the state, plans, writes the
+ * differences, answers, and publishes a snapshot. Reaches the kernel only through the interfaces in {@code image}, and
+ * peers through {@link io.weir.engine.loop.Outbox}.
  */
 package io.weir.engine.loop;

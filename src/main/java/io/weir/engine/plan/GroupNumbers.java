@@ -18,9 +18,9 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Assigns numbers to groups. Equal groups share one number. A group keeps its number when its content changes, so that one write
- * switches all of its listeners and routes. That holds only if all of them switch to the same content: otherwise some clients
- * would reach wrong targets for a moment. Working copy of one plan.
+ * Assigns numbers to groups during one plan. Equal groups share a number. A group keeps its number when its content
+ * changes, so that one write switches all of its listeners and routes. That requires all of them to switch to the same
+ * content; otherwise some clients would briefly reach wrong targets.
  */
 final class GroupNumbers {
 
@@ -35,15 +35,15 @@ final class GroupNumbers {
     private final TableNumbers tables;
     private final long now;
 
-    /** New groups with their number of users, in the order of the configuration, so that numbers are repeatable. */
+    /** New groups with their user counts, in configuration order, so that numbers are reproducible. */
     private final Map<GroupKind, Integer> fresh = new LinkedHashMap<>();
 
     private final Set<GroupKind> loose = new LinkedHashSet<>();
     private final Map<Integer, Set<Optional<GroupKind>>> switches = new TreeMap<>();
 
     /**
-     * @param inMaps numbers in the maps, even if the ids do not have them
-     * @param unclaimed groups that have a number and no user yet
+     * @param inMaps the numbers that the kernel's maps use, including those that {@code before} lacks
+     * @param unclaimed the groups that have a number but no user yet
      */
     GroupNumbers(Ids.Groups before, Set<Integer> inMaps, Set<GroupKind> unclaimed, TableNumbers tables, long now) {
         this.inMaps = inMaps;
@@ -72,7 +72,7 @@ final class GroupNumbers {
         }
     }
 
-    /** One user less. Call this after all claims, so that a group that is still in use is never freed in between. */
+    /** Removes one user of a group. Call this after all claims, so that a group that stays in use is never freed. */
     void release(GroupKind kind) {
         if (uses.add(of(kind), -1) == 0) {
             tables.release(kind);
@@ -88,7 +88,7 @@ final class GroupNumbers {
         return number;
     }
 
-    /** A listener or route that uses this number in the maps switches to that group; empty: it is removed. */
+    /** Records that a listener or route with this group number moves to another group or, if empty, is removed. */
     void switches(int number, Optional<GroupKind> to) {
         if (uses.of(number) == 0) {
             switches.computeIfAbsent(number, key -> new HashSet<>()).add(to);

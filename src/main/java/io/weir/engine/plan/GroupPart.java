@@ -8,18 +8,18 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * The planned part of one group of a proxy. Reused while the group is the same object at the same listener and nothing changed
- * about its targets. Compared by identity.
+ * The plan for one group of a proxy. It is reused while the group is the same object at the same listener and its
+ * targets are unchanged. Compared by identity.
  *
- * @param plan the targets' weights with their reasons
- * @param targets the claimed indices of targets, with duplicates
- * @param persistent whether a client's address alone chooses the target
- * @param kind its Maglev tables; none while no listener uses it
+ * @param plan the targets' weights, with their reasons
+ * @param targets the claimed target indices, with duplicates
+ * @param persistent whether the client's address alone chooses the target
+ * @param kind the group's Maglev tables; empty slices while no listener uses the group
  */
 record GroupPart(
         Group group, boolean persistent, GroupPlan plan, int[] targets, GroupKind kind, List<TargetStatus> status) {
 
-    /** The {@code :max-connections} of its targets, by their indices. */
+    /** The {@code :max-connections} of the group's targets, by index. */
     Map<Integer, Integer> limits() {
         if (group.options().isEmpty()) {
             return Map.of();

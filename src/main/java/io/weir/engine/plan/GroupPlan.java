@@ -30,29 +30,31 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
- * The effective weights of a group's targets, and the Maglev tables they need.
+ * The effective weights of a group's targets, and the Maglev tables that they need.
  *
- * @param targets in the order of the configuration; one for each address of a host name
+ * @param targets the targets in configuration order, with one entry for each address of a host name
  */
 record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
 
     /**
      * One address of a target.
      *
-     * @param endpoint empty while a host name has no address
-     * @param keepsDatagrams whether it keeps its UDP flows and its stored clients without having a weight
+     * @param endpoint the address and port; empty while the host name is unresolved
+     * @param keepsDatagrams whether the target keeps its UDP flows and stored clients although it has no weight
      */
     record PlannedTarget(Target target, Optional<Endpoint> endpoint, Effective effective, boolean keepsDatagrams) {
 
-        /** Only if the target has an address. */
+        /** The endpoint of a target that has an address. */
         private Endpoint place() {
             return endpoint.orElseThrow();
         }
     }
 
     /**
-     * @param members sorted by endpoint; one with a weight of zero only keeps its datagrams
-     * @param sizes possible sizes of the table, best first
+     * The input for one table.
+     *
+     * @param members the targets, sorted by endpoint. A target with weight zero only keeps its UDP flows
+     * @param sizes the possible table sizes, best first
      */
     record TableDemand(List<Member> members, List<Integer> sizes, TableOrder order) {
 
@@ -62,7 +64,7 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
         }
     }
 
-    /** What {@link Backups} and {@link Weights} need of one address of a target. */
+    /** The input of {@link Backups} and {@link Weights} for one address of a target. */
     private record Place(Target target, Optional<Endpoint> endpoint, Adjustment adjustment, Backups.Member member) {}
 
     static GroupPlan of(Group group, Proxy proxy, WeightInputs weighing, TableOrder order, State state) {
@@ -71,7 +73,7 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
         Function<Endpoint, Family> clientFamily = target -> tunnelled.contains(target)
                 ? vipFamily.orElseThrow()
                 : target.address().family();
-        boolean isLeast = order == TableOrder.IN_TURNS && weighing.algorithm() == Algorithm.LEAST_CONNECTIONS;
+        boolean isLeast = order == TableOrder.ROUND_ROBIN && weighing.algorithm() == Algorithm.LEAST_CONNECTIONS;
         List<Place> places = new ArrayList<>();
         for (int position = 0; position < group.targets().size(); position++) {
             Target target = group.targets().get(position);
@@ -119,7 +121,10 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
                 demand(planned, clientFamily, Family.V6, order));
     }
 
-    /** A drained target keeps its stored clients after the drain has ended: FTP's data proxy empties long before its control proxy. */
+    /**
+     * A drained target keeps its stored clients even after the drain has ended, because FTP's data proxy drains long
+     * before its control proxy.
+     */
     private static boolean keepsClients(Place place, WeightInputs weighing) {
         List<Exclusion> exclusions = place.member().candidate().exclusions();
         return place.adjustment().keepsDatagrams()
@@ -128,7 +133,10 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
                         && List.of(Exclusion.DRAINED, Exclusion.NO_WEIGHT).containsAll(exclusions);
     }
 
-    /** Weights are shared among the targets for each family of clients. A target without an address yet may serve either. */
+    /**
+     * Computes the effective weights separately for each address family of clients. An unresolved target counts for
+     * both.
+     */
     private static Effective[] effective(
             List<Place> places, Function<Endpoint, Family> clientFamily, WeightInputs weighing) {
         Effective[] effective = new Effective[places.size()];
@@ -196,7 +204,7 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
             }
         }
         List<Integer> sizes = members.isEmpty() ? List.of() : TableSize.choices(Arrays.copyOf(configured, different));
-        if (order == TableOrder.IN_TURNS && !members.isEmpty()) {
+        if (order == TableOrder.ROUND_ROBIN && !members.isEmpty()) {
             sizes = RoundRobinTable.sizes(
                     members.stream().mapToInt(Member::weight).toArray(), sizes);
         }

@@ -19,7 +19,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Where the data path should be attached, and why. */
+/** Decides to which interfaces the data path should be attached, and why. */
 public final class Hooks {
 
     static final String LOOPBACK = "lo";
@@ -51,7 +51,7 @@ public final class Hooks {
         return hooks;
     }
 
-    /** All wanted interfaces, also missing ones. */
+    /** All wanted interfaces with their purposes, including interfaces that do not exist. */
     static Map<String, Set<Purpose>> purposes(State state, ReplyPaths replies) {
         Map<String, Set<Purpose>> purposes = new TreeMap<>();
         Desired desired = state.desired().orElseThrow();
@@ -72,8 +72,8 @@ public final class Hooks {
     }
 
     /**
-     * The replies of a target on this host are translated where they leave it. They pass the loopback interface only when this node
-     * carries a peer's flow whose source address has moved here.
+     * The interfaces on which replies arrive. Replies of a target on this host are translated where they leave it. They
+     * pass the loopback interface only when this node carries a peer's flow whose source address has moved here.
      */
     private static Collection<String> replyInterfaces(Desired desired, ReplyPaths replies) {
         Set<String> names = new HashSet<>(replies.targets().keySet());
@@ -84,7 +84,7 @@ public final class Hooks {
         return names;
     }
 
-    /** The numbers of the interfaces by which clients come. */
+    /** The indices of the interfaces on which proxies listen. */
     static Set<Integer> listening(State state) {
         return state.desired().orElseThrow().proxies().stream()
                 .flatMap(proxy -> state.observed().interfaces(proxy).stream())
@@ -93,7 +93,7 @@ public final class Hooks {
                 .collect(Collectors.toSet());
     }
 
-    /** Whether the interface is wanted only because the routing table sends replies there. */
+    /** Whether the interface is wanted only because the routing table shows that replies arrive there. */
     public static boolean isOnlyFound(State state, ReplyPaths replies, String name) {
         return state.desired().orElseThrow().settings().replyInterfaces().isEmpty()
                 && Set.of(Purpose.REPLY).equals(purposes(state, replies).get(name));

@@ -17,12 +17,12 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The data path's numbers of targets, tables, groups and proxies, and those that must not be reused yet. Times are milliseconds
- * of the engine's clock. Never changed: each plan works on a copy.
+ * The data path's numbers of targets, tables, groups and proxies, including freed numbers that must not be reused yet.
+ * Times are milliseconds of the engine's clock. Never modified: each plan works on a copy.
  *
- * @param proxies numbers by name
- * @param nextProxy proxy numbers are never reused
- * @param listenerPorts ports whose bits must stay set
+ * @param proxies the proxies' numbers, by name
+ * @param nextProxy the next proxy number. These numbers are never reused
+ * @param listenerPorts the listener ports whose bits must stay set
  */
 public record Ids(
         Targets targets,
@@ -33,11 +33,11 @@ public record Ids(
         SharedMap<PortRange, ListenerPort> listenerPorts) {
 
     /**
-     * @param ids all targets, also removed ones that may still have flows
-     * @param endpoints the same by index
+     * @param ids all targets, including removed ones that may still have flows
+     * @param endpoints the same targets, by index
      * @param ports how many targets use each port
      * @param uses how many groups use each index
-     * @param taken indices in use
+     * @param taken the indices in use
      */
     public record Targets(
             SharedMap<Endpoint, TargetId> ids,
@@ -65,36 +65,35 @@ public record Ids(
             SliceSpace space) {}
 
     /**
-     * @param numbers by the group's tables
+     * @param numbers each group's number, by its tables
      * @param uses how many listeners and routes use each number
      * @param freed numbers that a packet in flight may still use, with the time when they were freed
-     * @param taken numbers in use
+     * @param taken the numbers in use
      */
     public record Groups(
             SharedMap<GroupKind, Integer> numbers, UseCounts uses, Map<Integer, Long> freed, BitSet taken) {}
 
-    /** Zero is no valid number: the maps start as zeroes, so a zero always means a missing entry. */
+    /** Zero is not a valid number, because the maps start zeroed and zero means a missing entry. */
     static final int FIRST = 1;
 
     /** Marks a target or port that is in use. */
     static final long IN_USE = Long.MAX_VALUE;
 
     /**
-     * @param portBits TARGET bits of its port; never cleared, because flows of a removed protocol may still exist
-     * @param idleSince when it was removed from its last group, or {@link #IN_USE}
+     * @param portBits the TARGET bits of the target's port. They are never cleared, because flows of a removed protocol
+     *     may still exist
+     * @param idleSince when the target was removed from its last group, or {@link #IN_USE}
      */
     public record TargetId(int index, int portBits, long idleSince) {}
 
-    /**
-     * @param members sorted; weights relative, zero for one that only keeps its datagrams
-     */
+    /** @param members the sorted targets with relative weights. A target with weight zero only keeps its UDP flows */
     public record TableKey(List<Member> members, int size, TableOrder order) {}
 
     public record Member(Endpoint endpoint, int weight) {}
 
     /**
-     * @param keys the sets of targets and weights that lead to this table
-     * @param uses number of groups that use it
+     * @param keys the sets of targets and weights that produce this table
+     * @param uses the number of groups that use the table
      */
     public record TableUse(Slots slots, List<TableKey> keys, int uses) {
         TableUse with(TableKey key) {
@@ -122,7 +121,7 @@ public record Ids(
         }
     }
 
-    /** A group is known by its two slices; {@link Slice#EMPTY} if it has no target of a family. */
+    /** Identifies a group by its two slices. A family without targets has {@link Slice#EMPTY}. */
     public record GroupKind(Slice v4, Slice v6) {
         Slice slice(Family family) {
             return family == Family.V4 ? v4 : v6;
@@ -130,9 +129,9 @@ public record Ids(
     }
 
     /**
-     * @param bits LISTENER bits; with targets that get the port that the client asked for, also their TARGET bits
-     * @param targets indices of targets that may have its flows
-     * @param idleSince when its last listener was removed, or {@link #IN_USE}
+     * @param bits the LISTENER bits, plus the TARGET bits if targets use the port that the client connected to
+     * @param targets the indices of the targets that may have flows from this port
+     * @param idleSince when the port's last listener was removed, or {@link #IN_USE}
      */
     public record ListenerPort(int bits, Set<Integer> targets, long idleSince) {}
 

@@ -31,19 +31,22 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Makes the next image: the previous one without removed entries and with added ones.
+ * Builds the next image from the previous one, by removing and adding entries.
  *
- * @param groups with numbers assigned
+ * @param groups the groups, with their numbers assigned
  * @param parts the added and removed parts
  */
 record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
 
-    /** Entries of the service and route maps (bpf/abi/maps.h). */
+    /** The capacities of the service and route maps (bpf/abi/maps.h). */
     private static final int SERVICES = Listen.MAX_LISTENERS;
 
     private static final int ROUTES = 262_144;
 
-    /** Half of the map of source addresses. The rest is for those that Weir chooses, for peers', and for removed ones that flows still have. */
+    /**
+     * Half of the source address map. The rest is for addresses that Weir chooses, addresses of peers, and removed
+     * addresses that flows still use.
+     */
     private static final int SOURCES = 128;
 
     Map<Integer, Endpoint> endpoints(State state, Set<Integer> changed) {

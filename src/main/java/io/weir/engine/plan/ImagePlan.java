@@ -11,18 +11,18 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The planned image and its intermediate results. The next plan reuses the results of all parts of the configuration that are
- * still the same objects, so its cost depends on the size of the change.
+ * The planned image and its intermediate results. The next plan reuses the results for all parts of the configuration
+ * that are still the same objects, so its cost depends on the size of the change.
  *
- * @param basis the state it was derived from
- * @param parts of each proxy, in the order of the config
- * @param replies the interfaces by which replies of targets arrive
+ * @param basis the state from which the plan was derived
+ * @param parts the plan of each proxy, in configuration order
+ * @param replies the interfaces on which replies of targets arrive
  * @param retirements the interfaces that stay attached for the connections of former listeners
  */
 public record ImagePlan(
         Image image, Ids ids, State basis, List<ProxyPart> parts, ReplyPaths replies, Retirements retirements) {
 
-    /** The starting point after a start, from the maps that were read back. */
+    /** The initial plan of a process, built from the maps that were read back. */
     public static ImagePlan recovered(Image image, int highestProxy, long now) {
         return new ImagePlan(
                 image,
@@ -42,7 +42,7 @@ public record ImagePlan(
         return basis == State.UNKNOWN;
     }
 
-    /** Whether the data path holds exactly this plan. Then no other number is in use there. */
+    /** Whether exactly this plan is installed. If so, the data path uses no other numbers. */
     boolean isInstalled(Image installed) {
         return !isRecovered()
                 && installed.targets() == image.targets()
@@ -51,11 +51,11 @@ public record ImagePlan(
                 && installed.routes() == image.routes();
     }
 
-    /** The parts that the changes do not affect, by the identity of their proxy. */
-    Map<Proxy, ProxyPart> partsThatHold(ObservedChanges difference) {
-        Map<Proxy, ProxyPart> holding = new IdentityHashMap<>(parts.size());
+    /** The parts that the changes do not affect, keyed by the identity of their proxy. */
+    Map<Proxy, ProxyPart> unaffectedParts(ObservedChanges difference) {
+        Map<Proxy, ProxyPart> unaffected = new IdentityHashMap<>(parts.size());
         Predicate<Proxy> touched = difference.touched();
-        parts.stream().filter(part -> !touched.test(part.proxy())).forEach(part -> holding.put(part.proxy(), part));
-        return holding;
+        parts.stream().filter(part -> !touched.test(part.proxy())).forEach(part -> unaffected.put(part.proxy(), part));
+        return unaffected;
     }
 }

@@ -43,7 +43,7 @@ public final class ImagePlanner {
     private final Installed installed;
     private final long now;
     private final ObservedChanges difference;
-    private final boolean unchangedSince;
+    private final boolean isPreviousInstalled;
     private final TargetNumbers targets;
     private final TableNumbers tables;
     private final GroupNumbers groups;
@@ -57,8 +57,8 @@ public final class ImagePlanner {
         this.installed = installed;
         this.now = now;
         this.difference = ObservedChanges.between(previous.basis(), state);
-        this.unchangedSince = previous.isInstalled(installed.image());
-        Image inMaps = unchangedSince ? Image.empty(installed.image().parameters()) : installed.image();
+        this.isPreviousInstalled = previous.isInstalled(installed.image());
+        Image inMaps = isPreviousInstalled ? Image.empty(installed.image().parameters()) : installed.image();
         Ids ids = previous.ids();
         this.targets = new TargetNumbers(ids.targets(), inMaps.targets().keySet());
         this.tables = new TableNumbers(ids.tables(), inMaps.groups().values(), now, targets::index);
@@ -78,18 +78,20 @@ public final class ImagePlanner {
     }
 
     /**
-     * @param state complete ({@link State#isComplete})
-     * @param now milliseconds
-     * @throws RefusedException with {@code NO_ROOM} if a table of the data path cannot hold it
+     * Plans the image for a state.
+     *
+     * @param state a {@linkplain State#isComplete complete} state
+     * @param now the time in milliseconds
+     * @throws RefusedException with {@code NO_ROOM} if the image does not fit into the data path's maps
      */
     public static ImagePlan derive(State state, ImagePlan previous, Installed installed, long now) {
-        return new ImagePlanner(state, previous, installed, now).derivation();
+        return new ImagePlanner(state, previous, installed, now).plan();
     }
 
-    private ImagePlan derivation() {
-        Map<Proxy, ProxyPart> holding = previous.partsThatHold(difference);
-        Map<String, Integer> proxies = ProxyNumbers.assign(state, holding, previous, installed);
-        claim(holding, proxies);
+    private ImagePlan plan() {
+        Map<Proxy, ProxyPart> unaffected = previous.unaffectedParts(difference);
+        Map<String, Integer> proxies = ProxyNumbers.assign(state, unaffected, previous, installed);
+        claim(unaffected, proxies);
         release();
         switchGroups();
         Set<GroupKey> goneSlices = groups.slices(groups.gone()).keySet();
@@ -105,14 +107,14 @@ public final class ImagePlanner {
                 Ids.frozen(proxies),
                 ProxyNumbers.next(proxies, previous.ids()),
                 listenerPorts.done());
-        return derivation(ids, goneSlices, listenerPorts.changed());
+        return plan(ids, goneSlices, listenerPorts.changed());
     }
 
     /** Claims come before releases, so that a number that is still in use is never freed in between. */
-    private void claim(Map<Proxy, ProxyPart> holding, Map<String, Integer> proxies) {
-        Map<String, ProxyPart> changed = changed(holding);
+    private void claim(Map<Proxy, ProxyPart> unaffected, Map<String, Integer> proxies) {
+        Map<String, ProxyPart> changed = changed(unaffected);
         for (Proxy proxy : desired.proxies()) {
-            ProxyPart part = holding.get(proxy);
+            ProxyPart part = unaffected.get(proxy);
             if (part == null) {
                 int number = proxies.getOrDefault(proxy.name(), 0);
                 ProxyPart before = changed.remove(proxy.name());
@@ -133,10 +135,10 @@ public final class ImagePlanner {
     }
 
     /** The parts of changed and removed proxies, by name. */
-    private Map<String, ProxyPart> changed(Map<Proxy, ProxyPart> holding) {
+    private Map<String, ProxyPart> changed(Map<Proxy, ProxyPart> unaffected) {
         Set<ProxyPart> kept = Collections.newSetFromMap(new IdentityHashMap<>());
         for (Proxy proxy : desired.proxies()) {
-            ProxyPart part = holding.get(proxy);
+            ProxyPart part = unaffected.get(proxy);
             if (part != null) {
                 kept.add(part);
             }
@@ -163,15 +165,15 @@ public final class ImagePlanner {
                         route.keys().forEach(key -> groups.release(route.group().kind())));
     }
 
-    /** Finds which groups replace which. */
+    /** Records which group replaces which, so that a new group can inherit the old number. */
     private void switchGroups() {
         Map<ServiceKey, GroupKind> listeners = new HashMap<>();
         Map<Match, GroupKind> routes = new HashMap<>();
-        for (ProxyPart part : unchangedSince ? proxyParts.proxies().added() : parts) {
+        for (ProxyPart part : isPreviousInstalled ? proxyParts.proxies().added() : parts) {
             part.listeners()
                     .forEach(key -> listeners.put(key, part.defaultGroup().kind()));
         }
-        Stream<RoutePart> heading = unchangedSince
+        Stream<RoutePart> heading = isPreviousInstalled
                 ? proxyParts.routes().added().stream()
                 : parts.stream().flatMap(ProxyPart::allRoutes);
         heading.forEach(route ->
@@ -185,7 +187,7 @@ public final class ImagePlanner {
                     .forEach(key ->
                             groups.switches(groups.of(route.group().kind()), Optional.ofNullable(routes.get(key))));
         }
-        if (!unchangedSince) { // only the maps tell which listeners and routes use a number
+        if (!isPreviousInstalled) { // only the maps show which listeners and routes use a number
             for (Image image : List.of(previous.image(), installed.image())) {
                 image.services()
                         .forEach((key, service) ->
@@ -196,7 +198,7 @@ public final class ImagePlanner {
         }
     }
 
-    private ImagePlan derivation(Ids ids, Set<GroupKey> goneSlices, BitSet changedPorts) {
+    private ImagePlan plan(Ids ids, Set<GroupKey> goneSlices, BitSet changedPorts) {
         ReplyPaths replies = ReplyPaths.of(state, previous, ids, targets.changed());
         Map<String, Image.Hook> hooks = Hooks.wanted(state, replies, installed.image());
         Retirements retirements = previous.retirements().next(state, ids.proxies(), hooks, installed, now);

@@ -7,11 +7,11 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * The present state of the data path, which a plan needs to reuse numbers and to detach interfaces safely.
+ * The current state of the data path, which a plan needs to reuse numbers and detach interfaces safely.
  *
- * @param image the contents of the maps; numbers that are in use there are not reused
- * @param idleTargets indices of targets without flows
- * @param oldestFlows the age of each proxy's oldest flow, by the proxy's number; a call walks the flow table
+ * @param image the contents of the maps. Numbers that are in use there are not reused
+ * @param idleTargets the indices of targets without flows
+ * @param oldestFlows supplies the age of each proxy's oldest flow, by proxy number. Each call walks the flow table
  * @param checksRetiring whether it is time to check if retiring interfaces still have connections
  */
 public record Installed(

@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The data path recognises packets of established flows by the listener's port. So a port's bits stay until no flow is left on
- * any target that its proxies ever used. Working copy of one plan.
+ * Updates the listener port bits during one plan. The data path recognizes packets of established flows by the
+ * listener's port. So a port's bits stay set until no flow is left on any target that its proxies ever used.
  */
 final class ListenerPorts {
 
@@ -27,14 +27,14 @@ final class ListenerPorts {
     private final BitSet changed = new BitSet();
     private final Set<PortRange> inUse = new HashSet<>();
     private final Installed installed;
-    private final long lasting;
+    private final long reuseDelayMs;
     private final long now;
 
     ListenerPorts(Desired desired, Ids previous, Installed installed, long now) {
         this.before = previous.listenerPorts();
         this.ports = before.edit();
         this.installed = installed;
-        this.lasting = ReuseDelay.targetMs(desired.settings());
+        this.reuseDelayMs = ReuseDelay.targetMs(desired.settings());
         this.now = now;
         for (Proxy proxy : desired.proxies()) {
             inUse.addAll(proxy.listen().ports());
@@ -42,12 +42,12 @@ final class ListenerPorts {
     }
 
     /**
-     * @param come added parts
-     * @param claimed claimed indices by the listener's ports
-     * @param gone freed indices, which have no flows
+     * @param added the added proxy parts
+     * @param claimed the claimed target indices, by listener port
+     * @param gone the freed target indices, which have no flows
      */
-    void settle(List<ProxyPart> come, Map<PortRange, Set<Integer>> claimed, Set<Integer> gone) {
-        for (ProxyPart part : come) {
+    void settle(List<ProxyPart> added, Map<PortRange, Set<Integer>> claimed, Set<Integer> gone) {
+        for (ProxyPart part : added) {
             int bits = bits(part.proxy());
             for (PortRange ports : part.proxy().listen().ports()) {
                 Set<Integer> targets = claimed.getOrDefault(ports, Set.of());
@@ -60,7 +60,7 @@ final class ListenerPorts {
             if (!inUse.contains(port) && !idles) {
                 put(port, new ListenerPort(known.bits(), known.targets(), now));
             } else if (!inUse.contains(port)
-                    && ReuseDelay.isOver(known.idleSince(), lasting, now)
+                    && ReuseDelay.isOver(known.idleSince(), reuseDelayMs, now)
                     && installed.idleTargets().containsAll(known.targets())) {
                 ports.remove(port);
                 changed.set(port.first(), port.last() + 1);
@@ -108,8 +108,8 @@ final class ListenerPorts {
     }
 
     /**
-     * The ports in the maps that an earlier process left. The settings tell which of them may be ranges; neighbours with the same
-     * bits are one again.
+     * Recovers the ports from the maps of an earlier process. The settings map shows which ports may belong to ranges;
+     * adjacent ones with the same bits are joined again.
      */
     static SharedMap<PortRange, ListenerPort> recovered(Image image, long now) {
         Map<PortRange, ListenerPort> found = new HashMap<>();
@@ -135,7 +135,9 @@ final class ListenerPorts {
         return (ranges >>> port / PORTS_IN_BIT & 1) != 0;
     }
 
-    /** What the settings say of listeners with several ports: a bit for each 1,024 ports of which they have some. */
+    /**
+     * The {@code ranges} mask of the settings map: one bit for each block of 1,024 ports that overlaps a port range.
+     */
     static long ranges(SharedMap<PortRange, ListenerPort> ports) {
         long[] ranges = {0};
         ports.forEach((range, listener) -> {

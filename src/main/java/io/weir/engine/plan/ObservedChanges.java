@@ -21,13 +21,13 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Changed observations since the last plan. Parts that they do not affect are reused.
+ * The observations that have changed since the last plan. Parts that they do not affect are reused.
  *
- * @param links added, removed and changed interfaces
- * @param hosts host names with changed addresses
- * @param targets with changed weights
- * @param balancing whether the settings have another algorithm
- * @param sources whether the settings have other source addresses
+ * @param links the added, removed and changed interfaces
+ * @param hosts the host names whose addresses have changed
+ * @param targets the targets whose weights have changed
+ * @param balancing whether the global algorithm has changed
+ * @param sources whether the global source addresses have changed
  */
 public record ObservedChanges(
         Set<String> links, Set<String> hosts, Set<ProxyTarget> targets, boolean balancing, boolean sources) {
@@ -71,7 +71,6 @@ public record ObservedChanges(
         return hosts;
     }
 
-    /** Whether nothing changed. */
     boolean isNone() {
         return links.isEmpty() && hosts.isEmpty() && targets.isEmpty() && !balancing && !sources;
     }
@@ -111,7 +110,7 @@ public record ObservedChanges(
         return balancing || concerns(group) || !targets.isEmpty() && mayHaveChanged(name.proxy(), group);
     }
 
-    /** The addresses of host names are not known here, so any change may concern them. */
+    /** Any change may affect a named target, because its addresses are not known here. */
     private boolean mayHaveChanged(String proxy, Group group) {
         return group.targets().stream().anyMatch(target -> switch (target.destination()) {
             case Destination.Fixed fixed -> targets.contains(new ProxyTarget(proxy, fixed.endpoint()));
@@ -127,7 +126,7 @@ public record ObservedChanges(
                 });
     }
 
-    /** Whether the endpoint is a link-local address on one of the interfaces. */
+    /** Whether the endpoint is a link-local address on one of the changed interfaces. */
     boolean isScoped(Endpoint endpoint) {
         return endpoint.zone().filter(links::contains).isPresent();
     }

@@ -16,23 +16,23 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Assigns numbers to proxies. A proxy keeps the number of its listener in the maps, or else its previous number if the maps do
- * not use it (its interface was missing for a while). A proxy that moves to another listener gets a new number: routes are found
- * by the number, and those of the old listener must not change while it exists.
+ * Assigns numbers to proxies. A proxy keeps the number that its listener has in the maps. If its interface was missing
+ * for a while, it gets its previous number, provided the maps do not use it. A proxy that moves to another listener
+ * gets a new number, because routes are keyed by the number and must not change while the old listener exists.
  */
 final class ProxyNumbers {
 
     private ProxyNumbers() {}
 
-    /** @param holding reused parts, which keep their numbers */
+    /** @param unaffected the reused parts, which keep their numbers */
     static Map<String, Integer> assign(
-            State state, Map<Proxy, ProxyPart> holding, ImagePlan previous, Installed installed) {
+            State state, Map<Proxy, ProxyPart> unaffected, ImagePlan previous, Installed installed) {
         List<Proxy> proxies = state.desired().orElseThrow().proxies();
         Map<String, Integer> numbers = new HashMap<>();
         Set<Integer> claimed = new HashSet<>();
         List<Proxy> fresh = new ArrayList<>();
         for (Proxy proxy : proxies) {
-            ProxyPart part = holding.get(proxy);
+            ProxyPart part = unaffected.get(proxy);
             if (part == null) {
                 fresh.add(proxy);
             } else {
@@ -54,14 +54,14 @@ final class ProxyNumbers {
                 Integer before = previous.ids().proxies().get(proxy.name());
                 boolean free = before != null
                         && (serviceKeys(proxy, state).isEmpty()
-                                || !stands(before, previous.image()) && !stands(before, installed.image()));
+                                || !isInUse(before, previous.image()) && !isInUse(before, installed.image()));
                 numbers.put(proxy.name(), before != null && free && claimed.add(before) ? before : next++);
             }
         }
         return numbers;
     }
 
-    private static boolean stands(int number, Image image) {
+    private static boolean isInUse(int number, Image image) {
         return image.services().values().stream().anyMatch(service -> service.proxy() == number)
                 || image.routes().keySet().stream().anyMatch(route -> route.proxy() == number);
     }
@@ -70,7 +70,10 @@ final class ProxyNumbers {
         return numbers.values().stream().reduce(before.nextProxy() - 1, Math::max) + 1;
     }
 
-    /** Keys for each VIP, or for each existing interface: one for a port, several for a range. */
+    /**
+     * The service keys for each VIP, or for each existing interface. A single port has one key, and a range has
+     * several.
+     */
     static List<ServiceKey> serviceKeys(Proxy proxy, State state) {
         List<ServiceKey> keys = new ArrayList<>();
         for (Protocol protocol : new TreeSet<>(proxy.listen().protocols())) {

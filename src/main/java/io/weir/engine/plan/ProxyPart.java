@@ -8,15 +8,15 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The planned part of one proxy. Reused while the proxy is the same object and no observation about it changed. Otherwise its
- * unchanged groups and routes are reused.
+ * The plan for one proxy. It is reused while the proxy is the same object and no observation affects it. Otherwise only
+ * its unchanged groups and routes are reused.
  *
- * @param listeners empty: its interface does not exist
+ * @param listeners the service keys; empty if the proxy's interface does not exist
  * @param defaultGroup the group for connections that match no route
- * @param routes one for each source route, in the order of the configuration
- * @param sniRoutes the same for SNI routes
- * @param hasHosts whether any source is a host name
- * @param limits the {@code :max-connections} of its targets, by their indices
+ * @param routes the source routes, in configuration order
+ * @param sniRoutes the SNI routes, in configuration order
+ * @param hasHosts whether any route's source is a host name
+ * @param limits the {@code :max-connections} of the proxy's targets, by index
  */
 record ProxyPart(
         Proxy proxy,

@@ -31,8 +31,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Plans the parts of proxies and collects what was added and removed. Of a changed proxy, only changed groups and routes are
- * planned again. Working copy of one plan.
+ * Plans the parts of proxies during one plan, and collects the parts that were added and removed. For a changed proxy,
+ * only its changed groups and routes are planned again.
  */
 final class ProxyParts {
 
@@ -73,12 +73,11 @@ final class ProxyParts {
         return routes;
     }
 
-    /** Claimed indices of targets, by the ports of their listener. */
+    /** The claimed target indices, by listener port. */
     Map<PortRange, Set<Integer>> claimed() {
         return claimed;
     }
 
-    /** A proxy was removed. */
     void removed(ProxyPart part) {
         proxies.removed().add(part);
         groups.removed().add(part.defaultGroup());
@@ -90,12 +89,11 @@ final class ProxyParts {
         routes.removed().add(route);
     }
 
-    /** A proxy was added. */
     ProxyPart added(Proxy proxy, int number) {
         return new ProxyPlanner(proxy, number, Optional.empty()).part();
     }
 
-    /** A proxy or an observation about it has changed. */
+    /** Plans a proxy again, because it or an observation about it has changed. */
     ProxyPart changed(Proxy proxy, int number, ProxyPart before) {
         if (!before.proxy().listen().equals(proxy.listen())) {
             removed(before);
@@ -113,12 +111,12 @@ final class ProxyParts {
         private final List<ServiceKey> listeners;
         private final WeightInputs weighing;
 
-        /** Whether the effective weights may be others although nothing else has changed. */
-        private final boolean weighsAnew;
+        /** Whether the inputs of the weights have changed, so that unchanged groups must be planned again too. */
+        private final boolean hasNewWeightInputs;
         /** Each group object is planned once, even if several routes have it. */
         private final Map<Group, GroupPlan> plans = new IdentityHashMap<>();
 
-        /** The same with session persistence, whose tables are others. */
+        /** The plans of groups with session persistence, which need different tables. */
         private final Map<Group, GroupPlan> persistentPlans = new IdentityHashMap<>();
 
         private final Set<RouteKey> keys = new HashSet<>();
@@ -129,7 +127,7 @@ final class ProxyParts {
             this.before = before;
             Settings settings = state.desired().orElseThrow().settings();
             this.weighing = WeightInputs.of(proxy, settings);
-            this.weighsAnew = before.filter(
+            this.hasNewWeightInputs = before.filter(
                             last -> !WeightInputs.of(last.proxy(), settings).equals(weighing))
                     .isPresent();
             this.listeners = ProxyNumbers.serviceKeys(proxy, state);
@@ -163,8 +161,8 @@ final class ProxyParts {
         }
 
         /**
-         * @param positions of its routes in the previous part; known routes are searched only if the previous part has a host
-         *     name
+         * @param positions the index of each route in the previous part. Unchanged routes are searched only if that
+         *     part had a host name
          */
         private boolean hasHosts(int[] positions) {
             boolean all = before.filter(ProxyPart::hasHosts).isPresent();
@@ -188,8 +186,9 @@ final class ProxyParts {
                     && before.listeners().isEmpty() == listeners.isEmpty()
                     && !before.hasHosts()
                     && !hasHosts;
-            boolean holds =
-                    sameKeys && !weighsAnew && difference.isNone(); // then the same route object has the same part
+            boolean holds = sameKeys
+                    && !hasNewWeightInputs
+                    && difference.isNone(); // if so, an unchanged route object keeps its part
             List<RoutePart.OfSource> made = new ArrayList<>(positions.length);
             for (int i = 0; i < positions.length; i++) {
                 if (positions[i] < 0) {
@@ -233,7 +232,7 @@ final class ProxyParts {
             return part;
         }
 
-        /** @param sameKeys whether the same route object has the same keys as before */
+        /** @param sameKeys whether an unchanged route object has the same keys as before */
         private RoutePart.OfSource route(SourceRoute route, Optional<RoutePart.OfSource> last, boolean sameKeys) {
             List<Cidr> prefixes = state.observed().prefixes(route.source());
             List<RouteKey> own = sameKeys && last.isPresent() ? last.get().keys() : keys(prefixes);
@@ -262,8 +261,8 @@ final class ProxyParts {
         }
 
         /**
-         * @param same whether it was in use before if and only if it is now
-         * @param served whether a listener or route uses it; otherwise it gets no tables
+         * @param same whether {@code served} is the same as in the previous plan
+         * @param served whether a listener or route uses the group. An unused group gets no tables
          */
         private GroupPart group(
                 Group group,
@@ -274,7 +273,7 @@ final class ProxyParts {
                 boolean served) {
             boolean persistent = weighing.isByClient(isPersistent);
             if (same
-                    && !weighsAnew
+                    && !hasNewWeightInputs
                     && last.isPresent()
                     && last.get().group() == group
                     && last.get().persistent() == persistent

@@ -9,16 +9,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How many targets reply by each interface.
+ * Counts the targets whose replies arrive on each interface.
  *
- * @param paths the routing table of this count, compared by identity
- * @param targets by interface name
+ * @param paths the routes that were counted, compared by identity
+ * @param targets the number of targets, by interface name
  */
 public record ReplyPaths(Optional<Map<Endpoint, String>> paths, Map<String, Integer> targets) {
 
     static final ReplyPaths UNKNOWN = new ReplyPaths(Optional.empty(), Map.of());
 
-    /** @param changed indices with changed endpoints */
+    /** @param changed the target indices whose endpoints have changed */
     static ReplyPaths of(State state, ImagePlan previous, Ids ids, Set<Integer> changed) {
         if (state.paths().isEmpty()) {
             return UNKNOWN;

@@ -14,13 +14,14 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * An interface that has lost its last listener is <em>retiring</em>: it stays attached until its connections have ended, and takes no
- * new ones. A flow's record does not name its interface. So the interface waits for all flows that began before it retired, and whose
- * proxy has listened there or has been removed.
+ * Tracks <em>retiring</em> interfaces. An interface that has lost its last listener takes no new connections, but stays
+ * attached until its connections have ended. A flow record does not name its interface. So the interface waits for all
+ * flows that began before it retired and whose proxy has listened there or has been removed.
  *
- * @param listeners the existing proxies that listen or have listened on each attached interface, by its index
- * @param since when each retiring interface began to retire, by its index
- * @param inherited the interfaces that an earlier process attached. Any proxy with a flow from that time may have listened there
+ * @param listeners the existing proxies that listen or have listened on each attached interface, by interface index
+ * @param since when each retiring interface began to retire, by interface index
+ * @param inherited the interfaces that an earlier process attached. Any proxy with a flow from that time may have
+ *     listened there
  * @param startedAt when this process made its first plan
  */
 public record Retirements(
@@ -29,7 +30,10 @@ public record Retirements(
     /** Added to a flow's age, because the data path takes new connections until the plan is written, and ages are whole seconds. */
     private static final long MARGIN_MS = 2_000;
 
-    /** The maps do not say when an interface retired, so it waits for all flows that began before this process started. */
+    /**
+     * The maps do not record when an interface retired, so it waits for all flows that began before this process
+     * started.
+     */
     static Retirements recovered(Image image, long now) {
         Map<Integer, Set<Integer>> retiring = image.parameters().retiring();
         Map<Integer, Long> since = new HashMap<>();
@@ -97,7 +101,7 @@ public record Retirements(
         return listening;
     }
 
-    /** The numbers of the proxies that have such a flow. */
+    /** The numbers of the proxies that have a flow of at least this age. */
     private static Stream<Integer> withFlowsOlderThan(long ageMs, Map<Integer, Duration> oldest) {
         return oldest.entrySet().stream()
                 .filter(flow -> flow.getValue().toMillis() + MARGIN_MS >= ageMs)

@@ -15,28 +15,30 @@ public final class ReuseDelay {
 
     private ReuseDelay() {}
 
-    /** Twice the time in which each half-open flow is confirmed or times out, because half-open flows do not count as active. */
+    /**
+     * The delay for a target's index: at least twice the SYN timeout, because half-open flows do not count as active.
+     */
     static long targetMs(Settings settings) {
         Duration syn = settings.timeouts().syn();
-        Duration halfOpen = syn.plus(syn); // multipliedBy would prepare BigDecimal: 20 ms of a start
+        Duration halfOpen = syn.plus(syn); // multipliedBy would load BigDecimal, which costs 20 ms at startup
         return (halfOpen.compareTo(TARGET) > 0 ? halfOpen : TARGET).toMillis();
     }
 
-    static boolean isOver(long since, long lasting, long now) {
-        return since != Ids.IN_USE && now - since >= lasting;
+    static boolean isOver(long since, long delayMs, long now) {
+        return since != Ids.IN_USE && now - since >= delayMs;
     }
 
-    /** Indices whose flows must be counted, because a number is free once none is left. */
+    /** The target indices whose delay is over. Each can be freed once it has no flows left. */
     public static Set<Integer> waiting(Ids ids, Settings settings, long now) {
-        long lasting = targetMs(settings);
+        long delayMs = targetMs(settings);
         Set<Integer> indices = new HashSet<>();
         for (Ids.TargetId target : ids.targets().ids().values()) {
-            if (isOver(target.idleSince(), lasting, now)) {
+            if (isOver(target.idleSince(), delayMs, now)) {
                 indices.add(target.index());
             }
         }
         for (Ids.ListenerPort port : ids.listenerPorts().values()) {
-            if (isOver(port.idleSince(), lasting, now)) {
+            if (isOver(port.idleSince(), delayMs, now)) {
                 indices.addAll(port.targets());
             }
         }

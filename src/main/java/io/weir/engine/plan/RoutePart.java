@@ -8,12 +8,12 @@ import io.weir.engine.image.Image.SniKey;
 import io.weir.model.SourceRoute;
 import java.util.List;
 
-/** The planned part of one route. Compared by identity. */
+/** The plan for one route. Compared by identity. */
 sealed interface RoutePart {
 
     GroupPart group();
 
-    /** Its keys in the maps: none without a listener, and none that an earlier route has. */
+    /** The route's keys in the maps, except those that an earlier route has. Empty if the proxy has no listener. */
     List<? extends Match> keys();
 
     record OfSource(SourceRoute route, GroupPart group, List<RouteKey> keys, RouteStatus status) implements RoutePart {}

@@ -7,10 +7,10 @@ import java.util.OptionalInt;
 /** Allocates parts of the slots array, first fit. */
 final class SliceSpace {
 
-    /** Entries of the slots map (bpf/abi/maps.h). */
+    /** The capacity of the slots map (bpf/abi/maps.h). */
     static final int CAPACITY = 4_194_304;
 
-    /** The share for tables of the usual sizes. The rest is reserved for small tables. */
+    /** The space that tables of any size may use. The rest is reserved for small tables. */
     private static final int FOR_ANY = CAPACITY / 2;
 
     private static final int FOR_SMALL = CAPACITY / 4 * 3;
@@ -53,7 +53,7 @@ final class SliceSpace {
         return after <= (size <= SMALLEST ? CAPACITY : size <= SMALL ? FOR_SMALL : FOR_ANY);
     }
 
-    /** The lowest offset where so many entries are free. */
+    /** The lowest offset with this many free entries. */
     OptionalInt find(int size) {
         int offset = taken.nextClearBit(0);
         int end = taken.nextSetBit(offset);

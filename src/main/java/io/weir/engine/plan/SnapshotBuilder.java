@@ -19,14 +19,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.ToIntFunction;
 
-/** Makes snapshots of the state. */
+/** Builds the parts of a snapshot from a plan. */
 public final class SnapshotBuilder {
 
     private static final String RETIRING = "no listener is left; it is detached when its connections have ended";
 
     private SnapshotBuilder() {}
 
-    /** The results of the hooks. */
+    /** The attached hooks and the errors of failed hooks, by interface name. */
     public record HookOutcome(Map<String, Dataplane.Attachment> attached, Map<String, String> failures) {}
 
     /** The name of each proxy, by its number in the data path. */
@@ -51,7 +51,7 @@ public final class SnapshotBuilder {
                 MappedList.of(sniRoutes, RoutePart.OfName::status));
     }
 
-    /** @param index of a target, 0 while it has none */
+    /** @param index gives a target's index, or 0 if it has none */
     static List<TargetStatus> targets(GroupPlan plan, ToIntFunction<Endpoint> index) {
         return plan.targets().stream()
                 .map(target -> new TargetStatus(

@@ -22,7 +22,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.ToIntFunction;
 
-/** Finds or makes the Maglev table of each set of targets and weights. Working copy of one plan. */
+/** Finds or builds the Maglev table for each set of targets and weights, during one plan. */
 final class TableNumbers {
 
     private final SharedMap.Edit<TableKey, Slice> tables;
@@ -38,8 +38,8 @@ final class TableNumbers {
     private final long now;
 
     /**
-     * @param inMaps slices that the maps use, even if the ids do not have them
-     * @param indices indices of claimed targets
+     * @param inMaps the slices that the kernel's maps use, including those that {@code before} lacks
+     * @param indices gives the index of each claimed target
      */
     TableNumbers(Ids.Tables before, Collection<Slice> inMaps, long now, ToIntFunction<Endpoint> indices) {
         this.indices = indices;
@@ -72,14 +72,14 @@ final class TableNumbers {
             return Slice.EMPTY;
         }
         for (int size : demand.sizes()) {
-            // Hashing the key of a large group is slow, and needed again for each size.
+            // Hashing the key of a large group is slow, so skip sizes that no table has.
             Slice known =
                     sizes.containsKey(size) ? tables.get(new TableKey(demand.members(), size, demand.order())) : null;
             if (known != null) {
                 return known;
             }
         }
-        Slice slice = made(demand);
+        Slice slice = findOrAllocate(demand);
         TableKey key = new TableKey(demand.members(), slice.size(), demand.order());
         tables.put(key, slice);
         TableUse use = uses.get(slice);
@@ -89,8 +89,10 @@ final class TableNumbers {
         return slice;
     }
 
-    /** Tables with equal content are one. So a table is found again after a restart. */
-    private Slice made(TableDemand demand) {
+    /**
+     * Finds a table with equal content, or else allocates one. That is also how tables are found again after a restart.
+     */
+    private Slice findOrAllocate(TableDemand demand) {
         Map<Integer, Slots> filled = new HashMap<>();
         for (int size : demand.sizes()) {
             if (sizes.containsKey(size)) {
@@ -129,7 +131,7 @@ final class TableNumbers {
         int[] positions = switch (order) {
             case BY_ENDPOINT -> Maglev.slots(Maglev.names(endpoints), weights, size);
             case BY_HOST -> Maglev.slots(Maglev.hosts(endpoints), weights, size);
-            case IN_TURNS -> RoundRobinTable.slots(weights, size);
+            case ROUND_ROBIN -> RoundRobinTable.slots(weights, size);
         };
         int[] targets = members.stream().map(Member::endpoint).mapToInt(indices).toArray();
         for (int slot = 0; slot < positions.length; slot++) {
@@ -143,13 +145,13 @@ final class TableNumbers {
                         .toList());
     }
 
-    /** A group uses these tables. */
+    /** Adds a user to a group's tables. */
     void claim(GroupKind kind) {
         use(kind.v4(), 1);
         use(kind.v6(), 1);
     }
 
-    /** A group no longer uses these tables. */
+    /** Removes a user from a group's tables. */
     void release(GroupKind kind) {
         use(kind.v4(), -1);
         use(kind.v6(), -1);

@@ -11,10 +11,10 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
-/** Assigns and frees the indices of targets. Working copy of one plan. */
+/** Assigns and frees the indices of targets, during one plan. */
 final class TargetNumbers {
 
-    /** Entries of the target map (bpf/abi/maps.h). */
+    /** The capacity of the target map (bpf/abi/maps.h). */
     static final int CAPACITY = 16_384;
 
     private final SharedMap.Edit<Endpoint, TargetId> targets;
@@ -27,7 +27,7 @@ final class TargetNumbers {
     private final Set<Integer> changed = new LinkedHashSet<>();
     private final Set<Integer> changedPorts = new LinkedHashSet<>();
 
-    /** @param inMaps indices in the maps, even if the ids do not have them */
+    /** @param inMaps the indices that the kernel's maps use, including those that {@code before} lacks */
     TargetNumbers(Ids.Targets before, Set<Integer> inMaps) {
         targets = before.ids().edit();
         endpoints = before.endpoints().edit();
@@ -38,8 +38,9 @@ final class TargetNumbers {
     }
 
     /**
-     * @param portBits of its protocols
-     * @return its index
+     * Adds a user to a target, and returns the target's index.
+     *
+     * @param portBits the TARGET bits of the protocols that the target serves
      */
     int claim(Endpoint endpoint, int portBits) {
         TargetId before = targets.get(endpoint);
@@ -55,7 +56,7 @@ final class TargetNumbers {
         return index;
     }
 
-    /** Each of these indices has one user less. */
+    /** Removes one user from each of these indices. */
     void release(int[] indices) {
         for (int index : indices) {
             if (uses.add(index, -1) == 0) {
@@ -99,8 +100,8 @@ final class TargetNumbers {
         return target.index();
     }
 
-    /** Frees unused indices after their quarantine, if they have no flows. */
-    Set<Integer> settle(Set<Integer> idle, long lasting, long now) {
+    /** Frees the unused indices whose reuse delay is over and that have no flows, and returns them. */
+    Set<Integer> settle(Set<Integer> idle, long delayMs, long now) {
         for (int index : released) {
             Endpoint endpoint = endpoints.get(index);
             TargetId target = endpoint == null ? null : targets.get(endpoint);
@@ -112,7 +113,7 @@ final class TargetNumbers {
         for (int index : idle) {
             Endpoint endpoint = endpoints.get(index);
             TargetId target = endpoint == null ? null : targets.get(endpoint);
-            if (endpoint != null && target != null && ReuseDelay.isOver(target.idleSince(), lasting, now)) {
+            if (endpoint != null && target != null && ReuseDelay.isOver(target.idleSince(), delayMs, now)) {
                 targets.remove(endpoint);
                 endpoints.remove(index);
                 count(endpoint.port(), target.portBits(), 0);

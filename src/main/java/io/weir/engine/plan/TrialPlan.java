@@ -19,22 +19,22 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Plans a configuration for an empty data path, on a host that has all its interfaces. Tables are shared and get smaller when
- * room is short, so nothing but the plan itself tells whether they fit.
+ * Checks whether a configuration fits, by planning it for an empty data path on a host with all of its interfaces. Only
+ * a full plan can show that, because tables are shared and shrink when space is short.
  */
 public final class TrialPlan {
 
-    /** 240.0.0.0, which is reserved: the addresses that stand in for host names begin here. */
+    /** 240.0.0.0, the start of the reserved range that supplies placeholder addresses for host names. */
     private static final int STAND_INS = 0xf000_0000;
 
     private TrialPlan() {}
 
-    /** What the data path has no room for, even if host names take none; empty if all fits. */
+    /** Describes what does not fit into the data path, ignoring host names. Empty if everything fits. */
     public static Optional<String> shortage(Desired desired) {
         return shortage(desired, Map.of());
     }
 
-    /** The same if each host name has one address of its own; empty without host names. */
+    /** Like {@link #shortage(Desired)}, but with one address for each host name. Empty if there are no host names. */
     public static Optional<String> shortageWithNames(Desired desired) {
         Map<String, List<IpAddress>> names = new HashMap<>();
         desired.proxies().stream()

@@ -2,7 +2,7 @@ package io.weir.engine.plan;
 
 import java.util.Arrays;
 
-/** The number of users of each number. */
+/** Reference counts, indexed by target or group number. */
 final class UseCounts {
 
     private int[] counts;

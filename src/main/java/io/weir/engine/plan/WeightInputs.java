@@ -8,7 +8,7 @@ import io.weir.model.Settings;
 import io.weir.model.WhenNoTarget;
 import io.weir.policy.Backups;
 
-/** What decides the weights and the tables of a proxy's groups, besides their targets. */
+/** The settings that determine the weights and tables of a proxy's groups, apart from the targets themselves. */
 record WeightInputs(
         WhenNoTarget whenNoTarget,
         boolean hasTunnel,
@@ -30,16 +30,16 @@ record WeightInputs(
     }
 
     /**
-     * Whether the client's address alone chooses a group's target. Clients that will be stored are hashed so too, because their first
-     * connections must agree before any is complete.
+     * Whether the client's address alone chooses a group's target. That also applies with stored persistence, because a
+     * client's first connections must reach the same target before any entry is stored.
      *
-     * @param isPersistent what the group's own {@code :session-persistence} says
+     * @param isPersistent the group's own {@code :session-persistence}
      */
     boolean isByClient(boolean isPersistent) {
         return isPersistent || storesClients && algorithm.hashes();
     }
 
     TableOrder order(boolean isByClient) {
-        return isByClient ? TableOrder.BY_HOST : algorithm.hashes() ? TableOrder.BY_ENDPOINT : TableOrder.IN_TURNS;
+        return isByClient ? TableOrder.BY_HOST : algorithm.hashes() ? TableOrder.BY_ENDPOINT : TableOrder.ROUND_ROBIN;
     }
 }

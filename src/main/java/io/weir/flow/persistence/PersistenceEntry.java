@@ -7,18 +7,22 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The server that a client is kept with. It has ages and no timestamps, because the clocks of hosts differ.
+ * The server to which a client is pinned. It has ages instead of timestamps, because the clocks of hosts differ.
  *
- * @param server with the port of the client's latest connection; empty if an operator has cleared the entry, which peers must learn too
- * @param age of that connection, or of the clearing
- * @param left until it expires
+ * @param server the server, with the port of the client's latest connection. Empty if an operator has cleared the
+ *     entry, which is replicated too
+ * @param age the time since that connection, or since the entry was cleared
+ * @param left the time until the entry expires
  */
 public record PersistenceEntry(Key key, Optional<Endpoint> server, Duration age, Duration left) {
 
     /** @param group see {@link io.weir.model.StoredPersistence#groupNumber} */
     public record Key(int group, Cidr client) {}
 
-    /** The younger entry wins. It takes the later expiry of the two if both name the same host, or if it is a cleared entry. */
+    /**
+     * Merges two entries: the younger one wins. It gets the later expiry of the two if both name the same host, or if
+     * it is a cleared entry.
+     */
     public PersistenceEntry merged(PersistenceEntry other) {
         PersistenceEntry younger = other.age.compareTo(age) < 0 ? other : this;
         boolean outlives =

@@ -14,15 +14,15 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * Keeps the tables of all nodes alike. A peer whose link has come up gets the whole table, and from then on what this node has changed.
- * A link delivers all frames or goes down, so nothing is acknowledged. Until a round has told it, a peer knows a new client from the copy
- * of its connection.
+ * Keeps the persistence tables of all nodes equal. When a peer's link comes up, it gets the whole table, and then this
+ * node's changes. A link delivers all frames or goes down, so nothing is acknowledged. Until the next round, a peer
+ * knows a new client only from the shadow of its connection.
  */
 public final class PersistenceExchange {
     /** The link is shared with flows, which must not wait behind a whole table. */
     private static final int FRAMES_IN_ROUND = 16;
 
-    /** More than a tick of the data path's clock. */
+    /** Rounds overlap by more than one tick of the data path's clock, so that no change is missed. */
     private static final long OVERLAP_MS = 20;
 
     private final PersistenceTable table;
@@ -32,8 +32,8 @@ public final class PersistenceExchange {
         private final Predicate<byte[]> link;
         private final Deque<byte[]> waiting = new ArrayDeque<>();
 
-        /** When the round began whose entries it gets or has; empty before the first. */
-        private OptionalLong toldAt = OptionalLong.empty();
+        /** The start of the last round that queued entries for this peer; empty before the first. */
+        private OptionalLong sentAt = OptionalLong.empty();
 
         Peer(Predicate<byte[]> link) {
             this.link = link;
@@ -44,7 +44,7 @@ public final class PersistenceExchange {
         this.table = table;
     }
 
-    /** @param link queues a frame, unless it is full */
+    /** @param link queues a frame, and returns false if the queue is full */
     public void up(NodeId peer, Predicate<byte[]> link) {
         peers.put(peer, new Peer(link));
     }
@@ -59,30 +59,30 @@ public final class PersistenceExchange {
     }
 
     /**
-     * Removes expired entries, and tells the peers of changes. For one thread.
+     * Removes expired entries and sends changes to the peers. Must be called by one thread only.
      *
-     * @param clock in milliseconds
+     * @param clock the time in milliseconds
      */
     public void round(LongSupplier clock) {
         long began = clock.getAsLong();
-        Map<Peer, List<PersistenceEntry>> news = new HashMap<>();
+        Map<Peer, List<PersistenceEntry>> changes = new HashMap<>();
         peers.values().stream()
                 .filter(peer -> peer.waiting.isEmpty())
-                .forEach(peer -> news.put(peer, new ArrayList<>()));
-        table.sweep((entry, unchanged) -> news.forEach((peer, entries) -> {
-            if (peer.toldAt.isEmpty()
-                    || unchanged.toMillis() <= clock.getAsLong() - peer.toldAt.getAsLong() + OVERLAP_MS) {
+                .forEach(peer -> changes.put(peer, new ArrayList<>()));
+        table.sweep((entry, unchanged) -> changes.forEach((peer, entries) -> {
+            if (peer.sentAt.isEmpty()
+                    || unchanged.toMillis() <= clock.getAsLong() - peer.sentAt.getAsLong() + OVERLAP_MS) {
                 entries.add(entry);
             }
         }));
-        news.forEach((peer, entries) -> {
+        changes.forEach((peer, entries) -> {
             peer.waiting.addAll(PersistenceFrames.write(entries));
-            peer.toldAt = OptionalLong.of(began);
+            peer.sentAt = OptionalLong.of(began);
         });
         flush();
     }
 
-    /** Sends more of what the last round has left waiting. */
+    /** Sends more of the frames that the last round has queued. */
     public void flush() {
         for (Peer peer : peers.values()) {
             for (int i = 0;

@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.stream.Gatherers;
 
 /**
- * The format in which nodes tell each other their entries. A frame is a byte for its version, which no frame about flows begins with,
+ * The wire format of persistence entries. A frame has a version byte with the top bit set, unlike any flow frame,
  * and then entries:
  *
  * <pre>
@@ -30,7 +30,7 @@ public final class PersistenceFrames {
 
     private PersistenceFrames() {}
 
-    /** Whether a frame on a link for flows is one of these, of whichever version. */
+    /** Whether a frame on a flow link holds persistence entries, of any version. */
     public static boolean isPersistenceFrame(byte[] frame) {
         return frame.length > 0 && frame[0] < 0;
     }
@@ -60,8 +60,9 @@ public final class PersistenceFrames {
     }
 
     /**
-     * @return nothing for a frame of a later version
-     * @throws IllegalArgumentException if it is malformed
+     * Parses a frame. A frame of a later version yields no entries.
+     *
+     * @throws IllegalArgumentException if the frame is malformed
      */
     static List<PersistenceEntry> read(byte[] frame) {
         return frame.length > 0 && frame[0] != VERSION ? List.of() : Frames.parse(frame, PersistenceFrames::entries);

@@ -5,18 +5,18 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.BiConsumer;
 
-/** Port: the table in the data path, which also writes it. For any thread. */
+/** The persistence table in the kernel, which the data path also writes. Thread-safe. */
 public interface PersistenceTable {
     /**
      * Visits the entries that have not expired, and removes the others.
      *
-     * @param visitor also gets the time since this node has changed the entry
+     * @param visitor receives each entry and the time since this node last changed it
      */
     void sweep(BiConsumer<PersistenceEntry, Duration> visitor);
 
-    /** Replaces an entry by what a peer's makes of it, or adds the peer's if there is room. That is no change of this node. */
-    void merge(List<PersistenceEntry> told);
+    /** Merges a peer's entries into the table, as far as they fit. This does not count as a change by this node. */
+    void merge(List<PersistenceEntry> received);
 
-    /** Forgets the clients' servers. */
+    /** Clears the servers of these entries. */
     void clear(List<PersistenceEntry> entries);
 }

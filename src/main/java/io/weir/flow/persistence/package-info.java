@@ -1,3 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The table of stored persistence, and how the nodes of a cluster keep theirs alike. It knows only the model. */
+/**
+ * The table of stored persistence, and its replication between the nodes of a cluster. Uses the model and {@link
+ * io.weir.flow.Frames}.
+ */
 package io.weir.flow.persistence;

@@ -35,7 +35,7 @@ class DividedChecksTest extends FactExchangeFixture {
     private static final Sync SHARING = new Sync(true, true, true, true, OptionalInt.of(2));
 
     @Test
-    void only_peers_that_check_the_same_targets_are_left_a_share_of_them() {
+    void checks_are_divided_only_with_peers_that_have_the_same_fingerprint() {
         FactExchange exchange = exchange(SHARING);
         exchange.up(OTHER, at(0));
         exchange.checks(CHECKS, at(1));
@@ -59,7 +59,7 @@ class DividedChecksTest extends FactExchangeFixture {
 
     @ParameterizedTest
     @MethodSource("otherChecks")
-    void a_peer_that_checks_the_same_targets_in_another_way_is_left_no_share_of_them(HealthCheck other) {
+    void any_difference_in_a_health_check_changes_the_fingerprint(HealthCheck other) {
         FactExchange exchange = exchange(SHARING);
         exchange.checks(CHECKS, at(1));
         long fingerprint = ((FactFrame.Digest) sent.getLast()).checks();
@@ -105,7 +105,7 @@ class DividedChecksTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_node_that_is_to_check_all_again_takes_all_back() {
+    void a_node_checks_all_targets_again_when_dividing_is_disabled() {
         FactExchange exchange = exchange(SHARING);
         exchange.up(OTHER, at(0));
         exchange.checks(CHECKS, at(1));
@@ -118,7 +118,7 @@ class DividedChecksTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_peer_whose_answer_is_to_an_earlier_word_on_what_is_checked_is_told_again() {
+    void the_digest_is_resent_to_a_peer_that_answered_an_outdated_fingerprint() {
         FactExchange exchange = exchange(SHARING);
         exchange.checks(CHECKS, at(1));
         long fingerprint = ((FactFrame.Digest) sent.getLast()).checks();
@@ -138,7 +138,7 @@ class DividedChecksTest extends FactExchangeFixture {
     }
 
     @Test
-    void where_checks_are_shared_a_target_that_is_well_is_told_of_once() {
+    void a_healthy_target_is_reported_once_if_checks_are_divided() {
         FactExchange exchange = exchange(SHARING);
         exchange.checks(CHECKS, at(0));
         exchange.decided(List.of(new Decision.Checked(TARGET, true, "")), at(1));
@@ -154,7 +154,7 @@ class DividedChecksTest extends FactExchangeFixture {
     }
 
     @Test
-    void the_first_word_that_a_target_is_well_does_not_hold_against_who_has_seen_it_fail_meanwhile() {
+    void a_first_healthy_report_does_not_override_a_concurrent_failure() {
         FactExchange exchange = exchange(SHARING);
         exchange.decided(List.of(new Decision.Checked(TARGET, false, "timeout")), at(1));
         exchange.received(

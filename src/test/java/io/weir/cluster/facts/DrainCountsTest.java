@@ -33,7 +33,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void counts_of_another_drain_than_the_one_that_goes_on_are_not_taken() {
+    void counts_for_an_earlier_drain_are_ignored() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         exchange.received(PEER, facts(drain(WALL)), at(1));
         exchange.received(PEER, count(WALL - 1, 0), at(2));
@@ -47,7 +47,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void connections_of_a_peer_that_is_gone_are_waited_for_until_others_have_had_time_to_claim_and_count_them() {
+    void a_drain_waits_for_a_dead_peers_connections_during_the_hold_time() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         counted(exchange, 3);
         exchange.died(PEER, at(1_000));
@@ -61,7 +61,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void connections_of_a_peer_that_is_gone_are_waited_for_until_none_are_held_for_whoever_claims_them() {
+    void a_drain_waits_for_a_dead_peer_while_its_flows_are_unclaimed() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         Set<NodeId> held = new HashSet<>(Set.of(PEER));
         exchange.drains().unclaimedFlows(held::contains);
@@ -79,7 +79,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void connections_of_a_peer_that_said_goodbye_are_waited_for_longer_as_they_are_left_to_it_for_a_while() {
+    void a_drain_waits_longer_for_a_peer_that_left_cleanly() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         counted(exchange, 3);
         exchange.left(PEER, at(1_000));
@@ -91,7 +91,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void where_connections_are_counted_rarely_those_of_a_peer_that_is_gone_are_waited_for_longer() {
+    void a_long_count_interval_extends_the_wait_for_a_dead_peer() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         exchange.drains().drainCountInterval(Duration.ofSeconds(30));
         exchange.died(PEER, at(0));
@@ -103,7 +103,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void connections_of_a_peer_that_is_gone_are_not_waited_for_where_nobody_claims_them() {
+    void a_drain_does_not_wait_for_a_dead_peer_if_flows_are_not_replicated() {
         FactExchange exchange = exchange(new Sync(true, true, true, false, OptionalInt.empty()));
         counted(exchange, 3);
         exchange.died(PEER, at(1_000));
@@ -113,7 +113,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_peer_that_is_back_counts_anew() {
+    void the_counts_of_a_restarted_peer_are_discarded() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         counted(exchange, 3);
         exchange.died(PEER, at(1_000));
@@ -125,7 +125,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_restored_drain_waits_for_its_peers_a_while_and_one_without_a_fact_loses_against_any_undrain() {
+    void a_restored_drain_waits_for_its_peers_and_without_a_fact_loses_to_any_undrain() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         Drain running = Drain.start(new Drain.Event.Start(TIMEOUT, 0), 0);
         exchange.restore(Map.of(), Conditions.NONE.withDrains(Map.of(TARGET, running)), Set.of(OTHER), at(0));

@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 
-/** One node's exchange with one peer. It records what the exchange sends and what it tells its listener. */
+/** One node's exchange with one peer. Records the frames that the exchange sends and the calls of its listener. */
 abstract class FactExchangeFixture {
 
     static final NodeId SELF = new NodeId("lb-1");

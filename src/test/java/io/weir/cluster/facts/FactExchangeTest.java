@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class FactExchangeTest extends FactExchangeFixture {
 
     @Test
-    void what_is_decided_here_is_gossiped_and_sent() {
+    void a_local_decision_is_gossiped_and_sent_directly() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         exchange.decided(List.of(new Decision.Drained(TARGET, TIMEOUT)), at(5));
 
@@ -30,7 +30,7 @@ class FactExchangeTest extends FactExchangeFixture {
     }
 
     @Test
-    void what_is_not_shared_is_neither_told_nor_taken_for_true_but_passed_on() {
+    void facts_of_an_unshared_kind_are_relayed_but_neither_created_nor_applied() {
         FactExchange exchange = exchange(new Sync(true, true, false, true, OptionalInt.empty()));
         exchange.decided(List.of(new Decision.Drained(TARGET, TIMEOUT)), at(5));
         assertThat(gossiped).isEmpty();
@@ -46,7 +46,7 @@ class FactExchangeTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_digest_that_is_the_same_is_answered_with_done_alone_and_one_that_differs_with_all_that_does() {
+    void an_equal_digest_is_answered_with_done_and_a_different_one_with_the_differing_facts() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         FactFrame.Digest nothing = new FactFrame.Digest(new Buckets(), Set.of(Kind.values()), 0, List.of());
         exchange.received(PEER, FactWriter.digest(nothing), at(1));
@@ -62,7 +62,7 @@ class FactExchangeTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_node_is_ready_when_it_has_drawn_what_its_peers_know_or_has_met_nobody_for_a_while() {
+    void a_node_is_ready_after_fetching_its_peers_facts_or_after_three_seconds_alone() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         exchange.tick(at(10_000));
         assertThat(exchange.isReady()).isFalse();
@@ -102,7 +102,7 @@ class FactExchangeTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_node_that_starts_does_not_contradict_a_living_peer_by_finding_a_target_well() {
+    void a_first_healthy_result_does_not_override_a_live_peers_failure() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         exchange.received(PEER, facts(new SharedFact.Health(false, "timeout", new HybridTime(WALL, 0, PEER))), at(1));
         exchange.decided(List.of(new Decision.Checked(TARGET, true, "")), at(2));
@@ -135,7 +135,7 @@ class FactExchangeTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_malformed_frame_is_counted_and_nothing_else() {
+    void a_malformed_frame_is_counted_and_not_answered() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         assertThat(exchange.received(PEER, new byte[] {FactWriter.BASE_VERSION, 77}, at(1)))
                 .isFalse();

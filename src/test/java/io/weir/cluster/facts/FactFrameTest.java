@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 class FactFrameTest {
 
     @Test
-    void what_is_read_is_what_was_written() {
+    void every_frame_survives_a_round_trip() {
         Seed.times(500, random -> {
             FactFrame frame = frame(random);
             List<byte[]> written = written(frame);
@@ -38,7 +38,7 @@ class FactFrameTest {
     }
 
     @Test
-    void a_frame_that_ends_too_early_or_too_late_is_malformed() {
+    void a_truncated_frame_or_one_with_trailing_bytes_is_malformed() {
         Seed.times(300, random -> {
             byte[] whole = written(frame(random)).getFirst();
             byte[] part = Arrays.copyOf(whole, random.nextInt(whole.length));
@@ -50,7 +50,7 @@ class FactFrameTest {
 
     /** A damaged frame is either refused, or read and written back unchanged. No other exception is thrown. */
     @Test
-    void a_frame_with_wrong_bytes_is_malformed_or_another_frame() {
+    void a_damaged_frame_is_either_malformed_or_a_valid_frame() {
         Seed.times(20_000, random -> {
             byte[] bytes = written(frame(random)).getFirst();
             for (int i = random.nextInt(4); i >= 0; i--) {
@@ -66,7 +66,7 @@ class FactFrameTest {
     }
 
     @Test
-    void noise_is_malformed() {
+    void random_bytes_throw_only_the_malformed_frame_exception() {
         Seed.times(20_000, random -> {
             byte[] noise = new byte[random.nextInt(300)];
             random.nextBytes(noise);
@@ -83,24 +83,24 @@ class FactFrameTest {
     }
 
     @Test
-    void many_facts_go_into_frames_of_the_length_that_was_asked_for() {
+    void many_facts_are_split_into_frames_of_the_requested_size() {
         Random random = Seed.random(1);
-        List<AgedFact> told = new ArrayList<>();
+        List<AgedFact> facts = new ArrayList<>();
         for (int i = 0; i < 2_000; i++) {
-            told.add(told(random));
+            facts.add(agedFact(random));
         }
-        List<byte[]> frames = FactWriter.facts(told, 8_000);
+        List<byte[]> frames = FactWriter.facts(facts, 8_000);
 
         assertThat(frames).allSatisfy(frame -> assertThat(frame).hasSizeLessThan(8_000));
         List<AgedFact> read = new ArrayList<>();
         for (byte[] frame : frames) {
             read.addAll(((FactFrame.Facts) FactReader.read(frame)).all());
         }
-        assertThat(read).isEqualTo(told);
+        assertThat(read).isEqualTo(facts);
     }
 
     @Test
-    void a_reason_is_one_line_and_not_too_long_for_a_frame() {
+    void a_reason_is_shortened_to_one_line_that_fits_a_frame() {
         assertThat(FactWriter.shortened("connection\nrefused\0")).isEqualTo("connection refused ");
         assertThat(FactWriter.shortened("ü".repeat(200))).isEqualTo("ü".repeat(120));
         assertThat(FactWriter.shortened("a" + "😀".repeat(100))).isEqualTo("a" + "😀".repeat(59));
@@ -108,7 +108,7 @@ class FactFrameTest {
     }
 
     @Test
-    void another_version_is_told_from_noise() {
+    void an_unknown_version_is_distinguished_from_a_malformed_frame() {
         byte[] frame = FactWriter.done(0);
         frame[0] = FactWriter.EXTENDED_VERSION + 1;
         assertThat(FactReader.isOfAnotherVersion(frame)).isTrue();
@@ -130,7 +130,7 @@ class FactFrameTest {
 
     private static FactFrame frame(Random random) {
         return switch (random.nextInt(7)) {
-            case 0 -> new FactFrame.Facts(some(random, FactFrameTest::told));
+            case 0 -> new FactFrame.Facts(some(random, FactFrameTest::agedFact));
             case 1 -> {
                 long[] fingerprints = new long[Buckets.COUNT];
                 Arrays.setAll(fingerprints, _ -> random.nextLong());
@@ -139,7 +139,7 @@ class FactFrameTest {
                 yield new FactFrame.Digest(
                         new Buckets(fingerprints), kinds, random.nextLong(), some(random, FactFrameTest::key));
             }
-            case 5 -> new FactFrame.Facts(some(random, r -> told(new FactKey(target(r), Kind.FORCED), r)));
+            case 5 -> new FactFrame.Facts(some(random, r -> agedFact(new FactKey(target(r), Kind.FORCED), r)));
             case 6 ->
                 new FactFrame.Results(some(random, r -> new Decision.Checked(target(r), r.nextBoolean(), "timeout")));
             case 2 -> new FactFrame.Wanted(random.nextLong());
@@ -156,11 +156,11 @@ class FactFrameTest {
         return some;
     }
 
-    private static AgedFact told(Random random) {
-        return told(key(random), random);
+    private static AgedFact agedFact(Random random) {
+        return agedFact(key(random), random);
     }
 
-    private static AgedFact told(FactKey key, Random random) {
+    private static AgedFact agedFact(FactKey key, Random random) {
         boolean flag = random.nextBoolean();
         SharedFact fact = switch (key.kind()) {
             case FORCED -> new SharedFact.Forced(Optional.of(flag).filter(_ -> random.nextBoolean()), time(random));

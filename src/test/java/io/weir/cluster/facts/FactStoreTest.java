@@ -30,7 +30,7 @@ class FactStoreTest {
     }
 
     @Test
-    void two_that_know_the_same_have_the_same_digest_whatever_the_order() {
+    void stores_with_the_same_facts_have_the_same_digest_in_any_insertion_order() {
         FactStore other = new FactStore(INTERVAL);
         for (int i = 1; i <= 200; i++) {
             store.put(key(i), DOWN, 0, 0);
@@ -45,7 +45,7 @@ class FactStoreTest {
     }
 
     @Test
-    void what_nobody_has_configured_is_spread_for_a_while_and_then_forgotten() {
+    void a_fact_about_an_unconfigured_target_is_shared_for_a_while_and_then_deleted() {
         store.put(KEY, DOWN, 0, 0);
         store.sweep(STALE - 1);
         assertThat(store.in(-1, STALE - 1)).containsExactly(new AgedFact(KEY, DOWN, STALE - 1));
@@ -60,13 +60,13 @@ class FactStoreTest {
     }
 
     @Test
-    void what_was_forgotten_is_not_taken_from_who_has_had_it_as_long() {
+    void a_stale_fact_from_a_peer_is_not_stored() {
         assertThat(store.put(KEY, DOWN, STALE, 0)).isEqualTo(Outcome.TOO_OLD);
         assertThat(store.put(KEY, DOWN, STALE - 1, 0)).isEqualTo(Outcome.CHANGED);
     }
 
     @Test
-    void whoever_has_a_target_configured_keeps_what_others_know_of_it_young() {
+    void a_node_with_the_target_configured_resets_the_age_of_its_facts_on_peers() {
         FactStore owner = new FactStore(INTERVAL);
         owner.configured(Set.of(KEY.target()), 0);
         owner.put(KEY, DOWN, 0, 0);
@@ -83,7 +83,7 @@ class FactStoreTest {
     }
 
     @Test
-    void what_is_configured_here_stays_and_begins_to_age_when_it_is_not_any_more() {
+    void a_fact_starts_to_age_only_when_its_target_is_removed() {
         store.configured(Set.of(KEY.target()), 0);
         store.put(KEY, DOWN, 0, 0);
         store.sweep(100 * STALE);
@@ -95,7 +95,7 @@ class FactStoreTest {
     }
 
     @Test
-    void a_target_that_is_configured_later_brings_what_is_known_of_it() {
+    void configuring_a_target_returns_the_facts_already_known_about_it() {
         store.put(KEY, DOWN, 0, 0);
 
         assertThat(store.configured(Set.of(KEY.target()), 1)).containsExactly(Map.entry(KEY, DOWN));
@@ -103,7 +103,7 @@ class FactStoreTest {
     }
 
     @Test
-    void there_is_room_for_so_many_that_are_not_configured_here_and_for_all_that_are() {
+    void the_size_limit_applies_only_to_facts_about_unconfigured_targets() {
         for (int i = 1; i <= FactStore.UNCONFIGURED_LIMIT; i++) {
             assertThat(store.put(key(i), DOWN, 0, 0)).isEqualTo(Outcome.CHANGED);
         }

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Frames of one session, and what happens when they are changed on their way. */
+/** The frames of one session, intact and modified in transit. */
 class EncryptedFrameTest {
 
     private static final int LIMIT = 100;
@@ -53,7 +53,7 @@ class EncryptedFrameTest {
     }
 
     @Test
-    void frames_come_out_as_they_went_in_and_then_the_end() throws IOException {
+    void frames_are_decrypted_in_order_until_the_end_of_the_stream() throws IOException {
         EncryptedFrameReader reader = reader(sealed(3, 5).toArray(byte[][]::new));
         for (int i = 0; i < 3; i++) {
             assertThat(reader.next(LIMIT).orElseThrow().content()).hasSize(5).containsOnly(i);
@@ -62,7 +62,7 @@ class EncryptedFrameTest {
     }
 
     @Test
-    void a_frame_that_comes_again_is_replayed() throws IOException {
+    void a_repeated_frame_is_refused_as_a_replay() throws IOException {
         List<byte[]> frames = sealed(3, 5);
         EncryptedFrameReader reader = reader(frames.get(0), frames.get(1), frames.get(0));
         reader.next(LIMIT);
@@ -71,7 +71,7 @@ class EncryptedFrameTest {
     }
 
     @Test
-    void a_frame_before_its_turn_or_one_left_out_is_refused() throws IOException {
+    void a_frame_out_of_sequence_is_refused_as_forged() throws IOException {
         List<byte[]> frames = sealed(3, 5);
         EncryptedFrameReader reader = reader(frames.get(0), frames.get(2));
         reader.next(LIMIT);
@@ -79,7 +79,7 @@ class EncryptedFrameTest {
     }
 
     @Test
-    void a_frame_that_is_cut_off_is_truncated_wherever_it_is_cut() throws IOException {
+    void a_frame_cut_at_any_byte_is_refused_as_truncated() throws IOException {
         byte[] frame = sealed(1, 5).getFirst();
         for (int length = 1; length < frame.length; length++) {
             refuses(reader(Arrays.copyOf(frame, length)), LinkRefusal.TRUNCATED);
@@ -87,7 +87,7 @@ class EncryptedFrameTest {
     }
 
     @Test
-    void a_frame_as_long_as_allowed_passes_and_a_longer_one_is_refused_before_it_is_read() throws IOException {
+    void a_frame_over_the_size_limit_is_refused_before_it_is_read() throws IOException {
         assertThat(reader(sealed(1, LIMIT).getFirst()).next(LIMIT).orElseThrow().content())
                 .hasSize(LIMIT);
         refuses(reader(Arrays.copyOf(sealed(1, LIMIT + 1).getFirst(), 4)), LinkRefusal.OVERSIZED);
@@ -95,13 +95,13 @@ class EncryptedFrameTest {
     }
 
     @Test
-    void a_length_that_holds_no_tag_or_is_negative_is_malformed() {
+    void a_negative_length_or_one_shorter_than_the_tag_is_malformed() {
         refuses(reader(new byte[] {0, 0, 0, 16}), LinkRefusal.MALFORMED);
         refuses(reader(new byte[] {-1, -1, -1, -1}), LinkRefusal.MALFORMED);
     }
 
     @Test
-    void every_bit_counts() throws IOException {
+    void flipping_any_bit_of_a_frame_is_detected() throws IOException {
         List<byte[]> frames = sealed(2, 5);
         for (int bit = 0; bit < 8 * frames.get(1).length; bit++) {
             byte[] changed = frames.get(1).clone();
@@ -113,14 +113,14 @@ class EncryptedFrameTest {
     }
 
     @Test
-    void plain_frames_of_a_type_that_is_none_are_malformed() {
+    void an_unencrypted_frame_of_an_unknown_type_is_malformed() {
         EncryptedFrameReader reader =
                 new EncryptedFrameReader(new ByteArrayInputStream(new byte[] {0, 0, 0, 1, 99}), Optional.empty());
         refuses(reader, LinkRefusal.MALFORMED);
     }
 
     @Test
-    void nothing_random_opens() {
+    void random_bytes_never_decrypt() {
         Seed.times(500, random -> {
             byte[] bytes = HandshakeTest.random(random, 300);
             if (bytes.length > 4) {

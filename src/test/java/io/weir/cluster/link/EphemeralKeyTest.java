@@ -41,13 +41,13 @@ class EphemeralKeyTest {
     }
 
     @Test
-    void keys_and_secrets_are_those_of_the_rfc() throws Exception {
+    void keys_and_secrets_match_the_test_vectors_of_rfc_7748() throws Exception {
         assertThat(alice().publicKey()).isEqualTo(bytes(ALICES_PUBLIC));
         assertThat(alice().agree(bytes(BOBS_PUBLIC))).isEqualTo(bytes(SECRET));
     }
 
     @Test
-    void two_new_keys_agree_and_each_one_is_another() throws Exception {
+    void two_generated_keys_differ_and_agree_on_a_secret() throws Exception {
         SecureRandom random = new SecureRandom();
         EphemeralKey one = EphemeralKey.generate(random);
         EphemeralKey other = EphemeralKey.generate(random);
@@ -55,7 +55,7 @@ class EphemeralKeyTest {
         assertThat(one.publicKey()).isNotEqualTo(other.publicKey());
     }
 
-    /** Points of small order give a secret that anybody can compute; the last ones are no numbers below the prime. */
+    /** Points of small order give a secret that anybody can compute. The last four values are not below the prime. */
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -69,7 +69,7 @@ class EphemeralKeyTest {
                 "0900000000000000000000000000000000000000000000000000000000000080",
                 "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
             })
-    void a_key_that_makes_no_secret_is_refused(String key) {
+    void a_small_order_or_out_of_range_public_key_is_refused(String key) {
         HandshakeTest.refused(LinkRefusal.MALFORMED, () -> alice().agree(bytes(key)));
     }
 }

@@ -18,8 +18,8 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.HKDFParameterSpec;
 
 /**
- * A node that speaks version 1 as it was released. Uses nothing of the program, so that it stays as it is. Its frames are
- * of type 0 (identity), 1 (data), 2 (ask) and 3 (answer).
+ * An independent implementation of protocol version 1 as it was released. It shares no protocol code with the product,
+ * so that it never changes. Its frame types are 0 (identity), 1 (data), 2 (ask) and 3 (answer).
  */
 final class FirstVersion {
 

@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Nodes of today and of version 1, which has no forward secrecy, in one cluster. */
+/** Current nodes together with nodes of protocol version 1, which has no forward secrecy. */
 class FirstVersionTest {
 
     private static final Path RECORDED = Path.of("src/test/resources/io/weir/cluster/link/session-0.1.0.txt");
@@ -64,7 +64,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void that_a_node_holds_splices_and_sources_is_said_after_all_that_the_first_version_reads() throws IOException {
+    void the_capability_byte_follows_all_fields_that_version_1_reads() throws IOException {
         Identity first = identity("caller", 3);
         Identity present = new Identity(first.node(), first.boot(), first.address(), first.age());
 
@@ -116,7 +116,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void the_nodes_of_version_1_in_these_tests_speak_as_the_released_ones_did() throws Exception {
+    void the_test_implementation_of_version_1_matches_the_recorded_release() throws Exception {
         ByteArrayOutputStream byCaller = new ByteArrayOutputStream();
         FirstVersion caller =
                 first(identity("caller", 3), 0x11, new ByteArrayInputStream(recorded("toCaller")), byCaller);
@@ -136,7 +136,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void a_recorded_caller_of_version_1_is_answered_as_it_was_byte_for_byte() throws IOException {
+    void a_recorded_caller_of_version_1_gets_the_recorded_answer_byte_for_byte() throws IOException {
         ByteArrayOutputStream answer = new ByteArrayOutputStream();
         Session session = new Handshake(identity("called", 4), Pair.ONE, false, repeating(0x22), () -> {
                     throw new AssertionError("version 1 has no ephemeral keys");
@@ -170,7 +170,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void a_node_that_requires_forward_secrecy_does_not_go_on_with_one_of_version_1() throws Exception {
+    void a_caller_that_requires_forward_secrecy_refuses_a_node_of_version_1() throws Exception {
         FirstVersion called = first(Pair.CALLED, 0x22, toCalled.out, toCaller.in);
         CompletableFuture<Session> calling = Pair.async(toCalled.in, () -> caller(true));
         assertThatThrownBy(called::answer).isInstanceOf(IOException.class);
@@ -178,8 +178,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void a_node_that_requires_forward_secrecy_tells_a_caller_of_version_1_that_it_has_another_version()
-            throws Exception {
+    void a_node_that_requires_forward_secrecy_answers_version_1_with_its_own_version() throws Exception {
         CompletableFuture<Session> answering = Pair.async(
                 toCaller.in,
                 () -> Pair.handshake(Pair.CALLED, Pair.ONE, true)
@@ -189,9 +188,9 @@ class FirstVersionTest {
         HandshakeTest.refused(LinkRefusal.NO_FORWARD_SECRECY, () -> Pair.get(answering));
     }
 
-    /** Somebody on the way makes the caller look like one of version 1, by another nonce. */
+    /** A man in the middle changes the nonce, so that the caller looks like version 1. */
     @Test
-    void nobody_on_the_way_can_talk_two_new_nodes_into_version_1() {
+    void a_man_in_the_middle_cannot_downgrade_two_nodes_to_version_1() {
         int lastOfNonce = 4 + 3 + 31;
         for (int place = lastOfNonce - 7; place < lastOfNonce; place++) {
             Pipe changed = new Pipe().change(place);

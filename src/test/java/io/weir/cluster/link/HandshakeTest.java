@@ -35,7 +35,7 @@ class HandshakeTest {
     }
 
     @Test
-    void two_nodes_with_a_key_in_common_know_each_other() throws IOException {
+    void two_nodes_with_a_common_key_exchange_identities() throws IOException {
         Pair pair = Pair.of(Pair.keys(1, 2), Pair.keys(3, 2));
         assertThat(pair.caller.peer()).isEqualTo(Pair.CALLED);
         assertThat(pair.called.peer()).isEqualTo(Pair.CALLER);
@@ -44,7 +44,7 @@ class HandshakeTest {
     }
 
     @Test
-    void the_first_key_of_the_caller_that_the_called_one_has_seals() throws IOException {
+    void the_session_uses_the_callers_first_key_that_both_nodes_have() throws IOException {
         assertThat(Pair.of(Pair.keys(1, 2), Pair.keys(2, 1)).caller.key())
                 .isEqualTo(Pair.ONE.keys().getFirst().id());
     }
@@ -63,7 +63,7 @@ class HandshakeTest {
     }
 
     @Test
-    void nothing_of_a_frame_or_a_name_is_readable_on_the_way() throws IOException {
+    void neither_frames_nor_identities_are_readable_on_the_wire() throws IOException {
         Pair pair = Pair.of(Pair.ONE, Pair.ONE);
         pair.caller.writer().write(EncryptedFrame.data("a secret of the flows".getBytes()));
         pair.caller.writer().flush();
@@ -72,7 +72,7 @@ class HandshakeTest {
     }
 
     @Test
-    void without_a_keyring_on_both_sides_frames_are_plain() throws IOException {
+    void frames_are_unencrypted_if_neither_node_has_a_keyring() throws IOException {
         Pair pair = Pair.of(Keyring.none(), Keyring.none());
         pair.caller.writer().write(EncryptedFrame.data("plain".getBytes()));
         pair.caller.writer().flush();
@@ -80,7 +80,7 @@ class HandshakeTest {
     }
 
     @Test
-    void a_caller_without_a_key_of_ours_is_refused() {
+    void a_caller_without_a_common_key_is_refused() {
         refused(LinkRefusal.NO_KEY, () -> Pair.of(Pair.TWO, Pair.ONE));
         refused(LinkRefusal.NO_KEY, () -> Pair.of(Keyring.none(), Pair.ONE));
         refused(LinkRefusal.NO_KEY, () -> Pair.of(Pair.ONE, Keyring.none()));
@@ -88,7 +88,7 @@ class HandshakeTest {
 
     /** Key ids are sent in the clear, so anybody can learn one. */
     @Test
-    void who_only_knows_the_name_of_a_key_is_refused() throws IOException {
+    void a_caller_that_knows_only_the_key_id_is_refused() throws IOException {
         Hello hello = new Hello(
                 LinkKind.CONTROL,
                 new byte[32],
@@ -101,7 +101,7 @@ class HandshakeTest {
 
     /** A man in the middle that answers instead of the called node. */
     @Test
-    void a_called_one_that_only_knows_the_name_of_the_key_is_refused() {
+    void a_called_node_that_knows_only_the_key_id_is_refused() {
         byte[] reply = new Reply(
                         Hello.FIRST,
                         Reply.Verdict.TAKEN,
@@ -121,7 +121,7 @@ class HandshakeTest {
     }
 
     @Test
-    void a_called_one_cannot_talk_a_caller_into_plain_frames() {
+    void a_called_node_cannot_downgrade_a_caller_to_unencrypted_frames() {
         byte[] reply = new Reply(Hello.FIRST, Reply.Verdict.TAKEN, 0, new byte[32]).bytes();
         refused(
                 LinkRefusal.NO_KEY,
@@ -129,9 +129,9 @@ class HandshakeTest {
                         .call(LinkKind.CONTROL, _ -> {}, new ByteArrayInputStream(reply), new ByteArrayOutputStream()));
     }
 
-    /** A recorded session, sent to a node that has not seen it: that node's own nonce is different. */
+    /** The node has not seen the session before, but its own nonce is different. */
     @Test
-    void a_session_that_was_recorded_opens_nothing() throws IOException {
+    void a_recorded_session_is_refused_by_another_node() throws IOException {
         Pair pair = Pair.of(Pair.ONE, Pair.ONE);
         pair.caller.writer().write(EncryptedFrame.data(new byte[100]));
         pair.caller.writer().flush();
@@ -139,14 +139,14 @@ class HandshakeTest {
     }
 
     @Test
-    void a_session_that_is_played_back_is_told_from_a_wrong_key() throws IOException {
+    void a_replayed_session_is_counted_as_a_replay_and_not_as_a_wrong_key() throws IOException {
         RecentNonces nonces = new RecentNonces();
         Pair pair = Pair.of(Pair.ONE, Pair.ONE, nonces);
         assertThat(refusal(Pair.ONE, nonces, pair.toCalled.all())).isEqualTo(LinkRefusal.REPLAYED);
     }
 
     @Test
-    void what_one_side_sealed_does_not_open_as_the_others() throws IOException {
+    void a_frame_reflected_to_its_sender_is_refused() throws IOException {
         Pair pair = Pair.of(Pair.ONE, Pair.ONE);
         pair.caller.writer().write(EncryptedFrame.data(new byte[10]));
         byte[] sent = pair.toCalled.all();
@@ -161,7 +161,7 @@ class HandshakeTest {
     }
 
     @Test
-    void every_beginning_of_a_good_call_alone_is_truncated() throws IOException {
+    void every_prefix_of_a_valid_hello_is_refused_as_truncated() throws IOException {
         byte[] good = new Hello(
                         LinkKind.FACTS,
                         new byte[32],
@@ -175,7 +175,7 @@ class HandshakeTest {
     }
 
     @Test
-    void other_words_other_versions_and_impossible_counts_are_refused_by_name() throws IOException {
+    void wrong_magic_version_kind_or_key_count_are_refused_with_the_matching_reason() throws IOException {
         assertThat(refusal(Pair.ONE, new RecentNonces(), "GET / HTTP/1.1\r\n\r\n".getBytes()))
                 .isEqualTo(LinkRefusal.MALFORMED);
         assertThat(changed(bytes -> set(bytes, 4, 2))).isEqualTo(LinkRefusal.UNKNOWN_VERSION);
@@ -197,9 +197,9 @@ class HandshakeTest {
         return bytes;
     }
 
-    /** No unknown caller is accepted, and none gets more than a refusal. */
+    /** Random input is never accepted, and causes nothing but a refusal. */
     @Test
-    void nothing_random_is_ever_let_in() {
+    void random_bytes_never_complete_a_handshake() {
         RecentNonces nonces = new RecentNonces();
         Seed.times(2000, random -> {
             byte[] bytes = random.nextBoolean() ? random(random, 200) : almost(random);

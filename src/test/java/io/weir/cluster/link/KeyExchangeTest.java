@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Forward secrecy of the sessions between two nodes of today, and what it costs whom. */
+/** Forward secrecy between two current nodes, and which callers can cause public key operations. */
 class KeyExchangeTest {
 
     private static final int HELLO_BYTES = 4 + 3 + 32 + 8;
@@ -42,9 +42,9 @@ class KeyExchangeTest {
         assertThat(publicKeyOperations).hasValue(2);
     }
 
-    /** Who has recorded a session and gets the shared key later derives everything that can be derived from it. */
+    /** An attacker records a session, obtains the shared key later, and derives every key that follows from it. */
     @Test
-    void a_recorded_session_does_not_open_with_the_shared_key() throws IOException {
+    void a_recorded_session_cannot_be_decrypted_with_the_shared_key() throws IOException {
         Pair pair = pair(new Pipe(), new Pipe());
         byte[] hello = Arrays.copyOf(pair.toCalled.all(), HELLO_BYTES);
         byte[] callers = pair.toCalled.all();
@@ -57,9 +57,9 @@ class KeyExchangeTest {
         assertThat(opens(transcript, callers, HELLO_BYTES + KEY_BYTES)).isFalse();
     }
 
-    /** The same attempt as above, to show that it would succeed if there were nothing but the shared key. */
+    /** The same attack as above, to show that it succeeds without the key exchange. */
     @Test
-    void a_recorded_session_of_version_1_opens_with_the_shared_key() throws Exception {
+    void a_recorded_session_of_version_1_can_be_decrypted_with_the_shared_key() throws Exception {
         Pipe toCalled = new Pipe();
         Pipe toCaller = new Pipe();
         Handshake called = Pair.handshake(Pair.CALLED, Pair.ONE);
@@ -92,16 +92,16 @@ class KeyExchangeTest {
     }
 
     @Test
-    void a_stranger_who_knows_the_name_of_the_key_costs_no_public_key_operation() {
+    void a_caller_that_knows_only_the_key_id_causes_no_public_key_operation() {
         byte[] hello = Hello.of(LinkKind.CONTROL, Pair.ONE, random).bytes();
         byte[] key = HandshakeTest.join(EphemeralKey.generate(random).publicKey(), new byte[TAG_BYTES]);
         HandshakeTest.refused(LinkRefusal.WRONG_KEY, () -> answer(HandshakeTest.join(hello, key)));
         assertThat(publicKeyOperations).hasValue(0);
     }
 
-    /** Sent to a node that has been restarted since, or to another one: neither remembers the nonce. */
+    /** The session is replayed to a restarted or different node, which does not remember the nonce. */
     @Test
-    void a_recorded_session_that_is_played_back_costs_no_public_key_operation() throws IOException {
+    void a_replayed_session_causes_no_public_key_operation() throws IOException {
         byte[] recorded = pair(new Pipe(), new Pipe()).toCalled.all();
         publicKeyOperations.set(0);
         HandshakeTest.refused(LinkRefusal.WRONG_KEY, () -> answer(recorded));
@@ -114,7 +114,7 @@ class KeyExchangeTest {
     }
 
     @Test
-    void who_answers_without_the_key_costs_the_caller_no_public_key_operation() throws IOException {
+    void an_answer_without_the_key_causes_no_public_key_operation() throws IOException {
         byte[] recorded = pair(new Pipe(), new Pipe()).toCaller.all();
         publicKeyOperations.set(0);
         HandshakeTest.refused(
@@ -129,7 +129,7 @@ class KeyExchangeTest {
     }
 
     @Test
-    void every_byte_of_the_plain_messages_counts() {
+    void changing_any_byte_of_the_handshake_makes_it_fail() {
         for (int place = 0; place < HELLO_BYTES + KEY_BYTES; place++) {
             Pipe changed = new Pipe().change(place);
             assertThatThrownBy(() -> pair(changed, new Pipe()))
@@ -144,9 +144,8 @@ class KeyExchangeTest {
         }
     }
 
-    /** A later version offers its number, and gets an answer of this one. */
     @Test
-    void a_caller_of_a_later_version_is_answered_with_the_newest_one_of_this_node() throws IOException {
+    void a_caller_of_a_later_version_is_answered_with_this_nodes_newest_version() throws IOException {
         byte[] nonce = Hello.of(LinkKind.CONTROL, Pair.ONE, random).nonce();
         nonce[nonce.length - 1] = Hello.NEWEST + 1;
         Hello later = new Hello(

@@ -29,7 +29,7 @@ class KeyringTest {
     }
 
     @Test
-    void keys_stand_one_a_line_in_either_notation_with_comments() throws IOException {
+    void a_keyring_has_one_hex_or_base64_key_per_line_and_allows_comments() throws IOException {
         Keyring keyring = Keyring.read(file("rw-r-----", "# since March\n\n" + OTHER + "  # seals\r\n" + HEX + "\n"));
         assertThat(keyring.keys().stream().map(ClusterKey::id))
                 .containsExactly(
@@ -46,7 +46,7 @@ class KeyringTest {
     }
 
     @Test
-    void keys_are_called_by_names_that_do_not_show_them() {
+    void key_ids_do_not_reveal_the_keys() {
         Keyring keyring = Keyring.parse("", OTHER + "\n" + HEX);
         assertThat(keyring.names())
                 .hasValueSatisfying(names -> assertThat(names)
@@ -59,7 +59,7 @@ class KeyringTest {
 
     @ParameterizedTest
     @CsvSource({"rw-r--r--", "rw----r--", "rw-----w-", "rwxrwx--x"})
-    void a_file_that_is_open_to_everyone_is_refused(String permissions) throws IOException {
+    void a_world_accessible_file_is_refused(String permissions) throws IOException {
         Path file = file(permissions, HEX);
         assertThatThrownBy(() -> Keyring.read(file))
                 .isInstanceOf(IllegalStateException.class)
@@ -67,7 +67,7 @@ class KeyringTest {
     }
 
     @Test
-    void a_file_that_is_not_there_is_refused_with_what_to_do() {
+    void a_missing_file_is_refused_with_advice() {
         Path file = folder.resolve("none");
         assertThatThrownBy(() -> Keyring.read(file))
                 .hasMessageContainingAll(file.toString(), "openssl rand -base64 32");
@@ -83,7 +83,7 @@ class KeyringTest {
                 "'\n" + HEX + "00'|line 2: no key",
                 "'" + HEX + "\n" + BASE64 + "'|line 2: the same key again"
             })
-    void what_is_no_keyring_is_refused_by_line_and_never_shown(String text, String why) {
+    void an_invalid_keyring_is_refused_with_the_line_number_but_not_the_content(String text, String why) {
         assertThatThrownBy(() -> Keyring.parse("the keyring F", text))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageStartingWith("the keyring F")
@@ -92,7 +92,7 @@ class KeyringTest {
     }
 
     @Test
-    void more_keys_than_a_rotation_needs_are_refused() {
+    void more_than_eight_keys_are_refused() {
         String nine = IntStream.range(0, 9).mapToObj(i -> ("0" + i).repeat(32)).collect(Collectors.joining("\n"));
         assertThatThrownBy(() -> Keyring.parse("F", nine)).hasMessageContaining("holds 9 keys, at most 8");
     }

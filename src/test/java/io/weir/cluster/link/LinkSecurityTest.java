@@ -53,7 +53,7 @@ class LinkSecurityTest {
     }
 
     @Test
-    void peers_of_version_1_are_named_until_forward_secrecy_is_required_and_then_let_go() throws Exception {
+    void peers_of_version_1_are_listed_and_disconnected_once_forward_secrecy_is_required() throws Exception {
         Links to = node("listener");
         try (Socket old = new Socket("127.0.0.1", to.port())) {
             FirstVersion caller = firstVersion(old);
@@ -89,7 +89,7 @@ class LinkSecurityTest {
     }
 
     @Test
-    void a_link_to_a_member_ends_where_another_node_answers_and_that_one_keeps_its_own_links() throws Exception {
+    void a_link_fails_if_the_wrong_node_answers_and_that_nodes_own_link_stays_up() throws Exception {
         Links to = node("listener");
         Links from = node("sender");
         AtomicInteger downs = new AtomicInteger();

@@ -87,7 +87,7 @@ class LinksTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"127.0.0.1", "::1"})
-    void it_listens_on_its_address_alone(String bind) throws IOException {
+    void links_listen_only_on_the_bind_address(String bind) throws IOException {
         Links links = node(bind, "one", Pair.ONE, (kind, peer, frame) -> {});
         new Socket(bind, links.port()).close();
         for (String other : List.of("127.0.0.2", bind.equals("::1") ? "127.0.0.1" : "::1")) {
@@ -96,7 +96,7 @@ class LinksTest {
     }
 
     @Test
-    void it_calls_from_its_address() throws IOException {
+    void outgoing_connections_use_the_bind_address() throws IOException {
         try (ServerSocket called = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
             called.setSoTimeout(30_000);
             Links links = node("127.0.0.2", "one", Pair.ONE, (kind, peer, frame) -> {});
@@ -116,7 +116,7 @@ class LinksTest {
     }
 
     @Test
-    void who_has_another_key_sends_nothing_and_is_counted() throws IOException {
+    void a_sender_with_another_key_is_refused_and_counted() throws IOException {
         Links to = listener(Pair.ONE);
         Links from = sender(Pair.TWO);
         from.send(address(to), LinkKind.CONTROL, number(1));
@@ -125,7 +125,7 @@ class LinksTest {
     }
 
     @Test
-    void another_key_is_taken_while_frames_go_and_none_is_lost() throws Exception {
+    void rotating_keys_under_traffic_loses_no_frame() throws Exception {
         Links to = listener(Pair.keys(1, 2));
         Links from = sender(Pair.ONE);
         AtomicInteger downs = new AtomicInteger();
@@ -163,7 +163,7 @@ class LinksTest {
     }
 
     @Test
-    void a_malformed_frame_is_counted_and_its_connection_closed_and_the_next_one_is_good() throws IOException {
+    void a_malformed_frame_is_counted_and_later_frames_still_arrive() throws IOException {
         Links to = node("127.0.0.1", "listener", Pair.ONE, (kind, peer, frame) -> {
             if (frame.length == 0) {
                 throw new IllegalArgumentException("malformed");
@@ -181,7 +181,7 @@ class LinksTest {
     }
 
     @Test
-    void strangers_are_counted_by_reason_and_hurt_nobody() throws IOException {
+    void invalid_callers_are_counted_by_reason_and_do_not_block_peers() throws IOException {
         Links to = listener(Pair.ONE);
         for (byte[] words : List.of("GET / HTTP/1.0\r\n\r\n".getBytes(), "WEIR\7".getBytes(), "WE".getBytes())) {
             try (Socket stranger = new Socket("127.0.0.1", to.port())) {
@@ -200,7 +200,7 @@ class LinksTest {
     }
 
     @Test
-    void who_calls_before_a_node_listens_and_does_not_wait_is_no_stranger() throws IOException {
+    void a_caller_that_hangs_up_before_the_node_starts_is_not_counted() throws IOException {
         Identity self = Pair.identity("listener");
         Links to = new Links(
                 IpAddress.parse("127.0.0.1"),
@@ -237,7 +237,7 @@ class LinksTest {
 
     /** More silent connections than the limit, from the peer's own address. */
     @Test
-    void callers_who_say_nothing_keep_no_peer_out() throws IOException {
+    void silent_callers_cannot_lock_out_a_peer() throws IOException {
         Links to = listener(Pair.ONE);
         List<Socket> silent = new ArrayList<>();
         try {
@@ -258,7 +258,7 @@ class LinksTest {
     }
 
     @Test
-    void links_that_are_closed_take_nothing_to_send() throws Exception {
+    void closed_links_refuse_frames() throws Exception {
         Links to = listener(Pair.ONE);
         Links from = sender(Pair.ONE);
         from.close();
@@ -266,7 +266,7 @@ class LinksTest {
     }
 
     @Test
-    void random_bytes_are_refused_and_never_thrown_at_anybody() throws IOException {
+    void random_bytes_are_refused_and_counted_once() throws IOException {
         Links to = listener(Pair.ONE);
         sender(Pair.ONE).send(address(to), LinkKind.CONTROL, number(1));
         Await.until("callers are counted, and not only let go as those that came too early", () -> !arrived.isEmpty());
@@ -292,7 +292,7 @@ class LinksTest {
     }
 
     @Test
-    void a_peer_that_does_not_read_blocks_no_sender_and_what_waits_is_bounded() throws Exception {
+    void a_peer_that_does_not_read_fills_a_bounded_queue_without_blocking_the_sender() throws Exception {
         CountDownLatch release = new CountDownLatch(1);
         Links to = node("127.0.0.1", "listener", Pair.ONE, (kind, peer, frame) -> {
             try {
@@ -312,7 +312,7 @@ class LinksTest {
     }
 
     @Test
-    void a_peer_that_vanished_without_a_word_is_given_up_and_told() throws Exception {
+    void a_link_to_a_peer_that_silently_vanished_is_reported_down() throws Exception {
         AtomicBoolean down = new AtomicBoolean();
         AtomicBoolean up = new AtomicBoolean();
         Links to = listener(Pair.ONE);
@@ -343,7 +343,7 @@ class LinksTest {
     }
 
     @Test
-    void an_error_of_who_is_told_ends_one_connection_and_not_the_next() throws IOException {
+    void an_exception_in_the_listener_ends_only_the_current_connection() throws IOException {
         AtomicInteger ups = new AtomicInteger();
         Links to = listener(Pair.ONE);
         OutgoingLink link = sender(Pair.ONE).keep(address(to), LinkKind.FLOWS, new OutgoingLink.Listener() {
@@ -359,7 +359,7 @@ class LinksTest {
     }
 
     @Test
-    void a_peer_that_is_dead_has_its_connections_ended() throws Exception {
+    void forgetting_a_dead_peer_closes_its_connections() throws Exception {
         AtomicReference<UUID> boot = new AtomicReference<>();
         AtomicInteger downs = new AtomicInteger();
         Links to = node("127.0.0.1", "listener", Pair.ONE, (kind, peer, frame) -> boot.set(peer.boot()));
@@ -380,7 +380,7 @@ class LinksTest {
     }
 
     @Test
-    void a_second_connection_of_a_peer_takes_the_place_of_the_first() throws IOException {
+    void a_second_connection_of_a_peer_replaces_the_first() throws IOException {
         List<Optional<Integer>> heard = Collections.synchronizedList(new ArrayList<>());
         Links to = node(
                 "127.0.0.1",

@@ -10,7 +10,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
-/** Two nodes that shake hands without a network, with a record of what was sent. */
+/** Two nodes that run a handshake without a network. All bytes that they send are recorded. */
 final class Pair {
 
     static final Identity CALLER = identity("caller");
@@ -36,7 +36,7 @@ final class Pair {
                 new NodeId(name), UUID.randomUUID(), new PeerAddress("127.0.0.1", 7946), Duration.ofSeconds(1));
     }
 
-    /** Keys that repeat one byte, in this order. */
+    /** A keyring in which each key repeats one of these bytes. */
     static Keyring keys(int... bytes) {
         StringBuilder text = new StringBuilder();
         for (int b : bytes) {
@@ -77,7 +77,7 @@ final class Pair {
         Session run() throws IOException;
     }
 
-    /** Closes its output when it fails, as a socket would. */
+    /** Runs one side of a handshake, and closes its output on failure, as a socket would. */
     static CompletableFuture<Session> async(OutputStream out, Work work) {
         CompletableFuture<Session> done = new CompletableFuture<>();
         Thread.ofPlatform().daemon().start(() -> {

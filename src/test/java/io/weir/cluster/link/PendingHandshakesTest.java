@@ -16,7 +16,7 @@ class PendingHandshakesTest {
     }
 
     @Test
-    void who_has_waited_longest_goes_when_it_is_full() {
+    void the_oldest_caller_is_evicted_when_the_limit_is_reached() {
         List<PendingHandshakes.Caller> callers = new ArrayList<>();
         for (int i = 0; i < PendingHandshakes.LIMIT; i++) {
             callers.add(pending.enter(address(i), () -> {}));
@@ -29,7 +29,7 @@ class PendingHandshakesTest {
     }
 
     @Test
-    void one_address_takes_no_more_than_its_places() {
+    void one_address_cannot_exceed_its_own_limit() {
         PendingHandshakes.Caller other = pending.enter(address(1), () -> {});
         List<PendingHandshakes.Caller> callers = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
@@ -41,7 +41,7 @@ class PendingHandshakesTest {
     }
 
     @Test
-    void a_flood_of_strangers_costs_no_peer_its_place() {
+    void a_flood_from_unknown_addresses_evicts_no_peer() {
         pending.addPeer(address(1));
         PendingHandshakes.Caller peer = pending.enter(address(1), () -> {});
         for (int i = 0; i < 1000; i++) {
@@ -51,7 +51,7 @@ class PendingHandshakesTest {
     }
 
     @Test
-    void who_has_shown_the_key_keeps_its_place_whatever_comes_from_its_address() {
+    void an_authenticated_caller_is_never_evicted() {
         PendingHandshakes.Caller peer = pending.enter(address(1), () -> {});
         pending.prove(peer);
         for (int i = 0; i < 100; i++) {
@@ -64,7 +64,7 @@ class PendingHandshakesTest {
     }
 
     @Test
-    void who_was_sent_away_is_hung_up_once_and_keeps_the_first_reason() {
+    void a_rejected_caller_is_closed_once_and_keeps_the_first_reason() {
         int[] hungUp = {0};
         PendingHandshakes.Caller caller = pending.enter(address(1), () -> hungUp[0]++);
         caller.reject(LinkRefusal.TIMED_OUT);

@@ -74,7 +74,7 @@ final class Pipe {
         return taken == 0 && length > 0 ? -1 : taken;
     }
 
-    /** Changes a bit of the byte at this place on its way. */
+    /** Flips one bit of the byte at this offset in transit. */
     synchronized Pipe change(int place) {
         changed = place;
         return this;

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Large frames are sealed by libcrypto and small ones by Java. A peer may have only Java's cipher for both. */
+/** Large frames are encrypted by libcrypto and small ones by Java. A peer may use Java's cipher for both. */
 class SessionCipherTest {
 
     private static final byte TYPE = 7;
@@ -42,7 +42,7 @@ class SessionCipherTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 8174, 8175, 8191, 8192, 65_537, 1 << 20})
-    void frames_of_any_size_are_those_of_javas_cipher(int length) throws GeneralSecurityException {
+    void frames_of_any_size_match_the_output_of_javas_cipher(int length) throws GeneralSecurityException {
         byte[] content = content(length);
         SessionCipher sender = new SessionCipher(KEY);
         SessionCipher receiver = new SessionCipher(KEY);
@@ -60,7 +60,7 @@ class SessionCipherTest {
     }
 
     @Test
-    void a_large_frame_that_is_changed_or_repeated_does_not_open() throws GeneralSecurityException {
+    void a_modified_or_repeated_large_frame_fails_to_decrypt() throws GeneralSecurityException {
         byte[] sealed = byJava(0, content(20_000));
         SessionCipher receiver = new SessionCipher(KEY);
         byte[] out = new byte[sealed.length];
@@ -72,6 +72,6 @@ class SessionCipherTest {
         }
         assertThat(receiver.open(sealed, sealed.length, out)).isEqualTo(20_001);
         assertThat(receiver.open(sealed, sealed.length, out)).isNegative();
-        assertThat(receiver.isAgain(sealed, sealed.length, 1)).isTrue();
+        assertThat(receiver.isReplay(sealed, sealed.length, 1)).isTrue();
     }
 }

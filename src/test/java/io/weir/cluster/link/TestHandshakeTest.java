@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class TestHandshakeTest {
 
     @Test
-    void a_node_of_version_1_gets_a_whole_handshake_and_no_address_to_call_back() throws Exception {
+    void a_node_of_version_1_gets_a_complete_handshake_that_advertises_its_own_address() throws Exception {
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
             server.setSoTimeout(30_000);
             var result = CompletableFuture.supplyAsync(() -> TestHandshake.to(

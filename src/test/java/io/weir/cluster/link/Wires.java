@@ -84,7 +84,7 @@ public final class Wires implements AutoCloseable {
         }
     }
 
-    /** Leads new connections to an address to another node. */
+    /** Redirects new connections for an address to another node. */
     public void redirect(String from, String to) {
         redirections.put(from, to);
     }
@@ -97,7 +97,7 @@ public final class Wires implements AutoCloseable {
         return bytes.sum();
     }
 
-    /** The pieces as they were read. With little traffic, each was one segment. */
+    /** The number of reads. With little traffic, each read is one TCP segment. */
     public long segments() {
         return segments.sum();
     }
@@ -115,7 +115,7 @@ public final class Wires implements AutoCloseable {
         try {
             closeable.close();
         } catch (Exception gone) {
-            // It is closed in any case.
+            // The socket is closed anyway.
         }
     }
 

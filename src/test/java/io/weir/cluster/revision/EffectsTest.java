@@ -20,13 +20,13 @@ class EffectsTest {
     private final Desired two = web("\"10.0.0.1:80\" \"10.0.0.2:80\"");
 
     @Test
-    void a_third_target_takes_a_third() {
+    void adding_a_third_target_moves_a_third_of_new_connections() {
         assertThat(Effects.between(two, web("\"10.0.0.1:80\" \"10.0.0.2:80\" \"10.0.0.3:80\""), Map.of()))
                 .containsExactly("web: 33 % of new connections go elsewhere");
     }
 
     @Test
-    void a_target_of_another_family_than_the_listener_takes_nothing() {
+    void adding_a_target_of_another_address_family_moves_nothing() {
         assertThat(Effects.between(two, web("\"10.0.0.1:80\" \"10.0.0.2:80\" \"[2001:db8::3]:80\""), Map.of()))
                 .isEmpty();
     }

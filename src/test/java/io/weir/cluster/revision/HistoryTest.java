@@ -52,7 +52,7 @@ class HistoryTest {
     }
 
     @Test
-    void a_node_that_was_replaced_or_away_for_more_revisions_than_are_kept_has_lost_nothing() {
+    void revisions_older_than_the_kept_history_do_not_count_as_lost() {
         List<Header> chain = chain(210);
         History kept = of(chain.subList(10, 210));
 
@@ -75,7 +75,7 @@ class HistoryTest {
     }
 
     @Test
-    void the_same_file_makes_no_split_with_an_earlier_version_whichever_node_starts_first() {
+    void first_revisions_with_and_without_stored_lists_cause_no_split() {
         for (String file : List.of("text\n", "text")) {
             for (long time : List.of(1L, 9L)) {
                 Header plain = revision(Optional.empty(), time, file);

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class RevisionFilesTest {
 
-    /** As format 1 has stored it. Every later version must open this. */
+    /** A revision in format 1. Every later version must be able to read it. */
     private static final String FORMAT_1 = """
             weir-revision 1
             number 1
@@ -40,7 +40,7 @@ class RevisionFilesTest {
     Path state;
 
     @Test
-    void the_first_format_opens_whole() throws IOException {
+    void a_revision_in_format_1_is_read_completely() throws IOException {
         Files.writeString(directory.resolve(ID), FORMAT_1);
         RevisionFiles files = open();
 
@@ -53,7 +53,7 @@ class RevisionFilesTest {
     }
 
     @Test
-    void what_is_staged_damaged_or_of_a_later_format_is_left_out_and_stays() throws IOException {
+    void staged_damaged_and_later_format_files_are_ignored_but_kept() throws IOException {
         Revision first = Revision.parse(FORMAT_1);
         Revision second =
                 Revision.of(Optional.of(first.header()), first.header().origin(), 0, List.of(), "{:proxies [1]}");
@@ -71,9 +71,9 @@ class RevisionFilesTest {
         }
     }
 
-    /** As format 1 has stored it on the disk, without the padding. */
+    /** The record is in format 1 as stored on disk, without the padding. */
     @Test
-    void the_first_format_of_the_run_record_opens() throws IOException {
+    void a_run_record_in_format_1_is_read() throws IOException {
         Files.writeString(
                 state.resolve("running"),
                 "weir-running 1\n" + ID + " 0123456789abcdef db.example\n"

@@ -41,7 +41,7 @@ class ConfiguredTargetsTest {
                 "web 1 / 2 / 3 / 4   | web 1 / 2 / 4       | 'web 3'",
                 "web 1 / 2 / 3 / 2   | web 1 / 3 / 2       | ''",
             })
-    void who_left_is_who_was_there_and_is_not(String before, String after, String left) {
+    void removed_targets_are_those_in_the_old_configuration_but_not_the_new(String before, String after, String left) {
         Desired earlier = desired(before, new Desired(List.of(), Settings.DEFAULT));
         Desired later = desired(after, earlier);
         Set<ProxyTarget> gone = new HashSet<>(ConfiguredTargets.of(earlier, Observed.NOTHING));
@@ -56,7 +56,7 @@ class ConfiguredTargetsTest {
         return endpoint.address().low() & 255;
     }
 
-    /** Parts with the same text are the same objects as before, as after a command. */
+    /** Reuses the objects of parts with unchanged text, as a command does. */
     private static Desired desired(String text, Desired before) {
         return new Desired(
                 Arrays.stream(text.strip().split("; "))

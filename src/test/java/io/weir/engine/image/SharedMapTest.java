@@ -12,7 +12,7 @@ class SharedMapTest {
     private final Random random = new Random(4099);
 
     @Test
-    void changed_copies_hold_what_a_plain_map_would_and_leave_the_one_before_alone() {
+    void an_edited_copy_matches_a_plain_map_and_leaves_the_original_unchanged() {
         SharedMap<Integer, String> shared = SharedMap.empty();
         Map<Integer, String> plain = new HashMap<>();
         for (int round = 0; round < 200; round++) {
@@ -26,7 +26,7 @@ class SharedMapTest {
     }
 
     @Test
-    void what_two_do_not_share_holds_every_difference() {
+    void the_unshared_pieces_contain_every_difference() {
         SharedMap<Integer, String> before = SharedMap.empty();
         for (int round = 0; round < 200; round++) {
             SharedMap<Integer, String> after = changed(before, new HashMap<>());
@@ -41,7 +41,7 @@ class SharedMapTest {
     }
 
     @Test
-    void a_copy_in_which_nothing_is_different_is_the_one_before() {
+    void an_edit_without_changes_returns_the_original() {
         SharedMap<Integer, String> before = SharedMap.copyOf(Map.of(1, "one", 2, "two"));
         SharedMap.Edit<Integer, String> edit = before.edit();
         edit.put(1, "one");
@@ -52,7 +52,7 @@ class SharedMapTest {
     }
 
     @Test
-    void one_change_among_ten_thousand_shares_nearly_all() {
+    void one_change_in_ten_thousand_entries_shares_nearly_all_pieces() {
         Map<Integer, String> all = new HashMap<>();
         for (int i = 0; i < 10_000; i++) {
             all.put(i, "same");

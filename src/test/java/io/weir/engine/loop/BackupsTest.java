@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Which of two ordinary targets and two backups serve. */
+/** Which of two primary targets and two backups get connections. */
 class BackupsTest {
 
     private static final String TARGETS =
@@ -48,7 +48,7 @@ class BackupsTest {
             :failback false                   | -1 -2 +1 -3 -4    | 1
             :failback false                   | d1 d2 u1          | 1
             """)
-    void after_these_events_these_targets_serve(String keys, String events, String serving) {
+    void the_expected_targets_serve_after_failures_recoveries_and_drains(String keys, String events, String serving) {
         apply(":default-target " + TARGETS + " " + Objects.requireNonNullElse(keys, ""));
         Stream.of(events.split(" ")).forEach(this::happen);
 
@@ -56,7 +56,7 @@ class BackupsTest {
     }
 
     @Test
-    void a_route_falls_back_by_itself() {
+    void each_route_fails_over_to_its_backup_independently() {
         apply(
                 ":default-target \"10.0.0.1:80\" :source-routes [{:source \"10.9.0.0/16\" :targets [\"10.0.0.2:80\" {:ip \"10.0.0.3\" :port 80 :backup true}]}]"
                         + " :sni-routes [{:sni-hostname \"a.test\" :targets [\"10.0.0.4:80\" {:ip \"10.0.0.3\" :port 80 :backup true}]}]");

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which targets get connections: new ones only after a check, and always by what this node sees itself. */
+/** Which targets get connections: new targets only after a check, and this node's own results take precedence. */
 class CheckResultsTest {
 
     private static final NodeId SELF = new NodeId("lb-1");
@@ -59,7 +59,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_target_that_is_added_gets_nothing_until_its_first_result_and_then_all_of_its_weight() {
+    void a_new_target_gets_no_weight_until_its_first_result_and_then_its_full_weight() {
         healthy("web: eth0 80" + TWO);
 
         rig.apply(CHECKED, "web: eth0 80" + THREE);
@@ -71,7 +71,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_new_address_of_a_name_is_unchecked_too() {
+    void a_new_address_of_a_host_name_waits_for_its_first_check() {
         names("10.0.0.1");
         rig.apply(CHECKED, "web: eth0 80 -> db.example:80");
         found(1, Status.HEALTHY, "");
@@ -82,7 +82,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void the_target_of_a_new_route_is_unchecked_too() {
+    void the_target_of_a_new_route_waits_for_its_first_check() {
         healthy("web: eth0 80 reject" + TWO);
 
         rig.submit(new Event.AddRoute("web", ProxyText.route("192.168.0.0/16 -> 10.0.0.1:80*50 10.0.0.3:80*50")));
@@ -101,7 +101,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_proxy_that_rejects_never_uses_an_unchecked_target_whatever_peers_say_of_it() {
+    void a_rejecting_proxy_never_uses_an_unchecked_target_even_if_peers_report_it_healthy() {
         rig.apply(CHECKED, "web: eth0 80 reject" + TWO);
         assertThat(weights()).containsExactly(0, 0);
 
@@ -137,7 +137,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void switching_checks_on_takes_no_target_out_and_switching_them_off_ends_the_wait() {
+    void enabling_checks_keeps_existing_targets_and_disabling_them_admits_unchecked_ones() {
         rig.apply("web: eth0 80 reject" + TWO);
         rig.apply(CHECKED, "web: eth0 80 reject" + THREE);
         assertThat(weights()).containsExactly(50, 50, 0);
@@ -159,7 +159,7 @@ class CheckResultsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", " reject"})
-    void a_group_without_a_sound_target_is_an_outage_that_tells_whose_fault_it_is(String whenNone) {
+    void a_group_without_a_healthy_target_is_reported_as_a_target_fault_or_a_host_fault(String whenNone) {
         healthy("web: eth0 80" + whenNone + TWO);
         foundNoRoute(1);
         assertThat(emptyGroups()).isEmpty();
@@ -177,7 +177,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_peers_failure_counts_until_the_own_check_passes_and_leaves_no_recovery_behind() {
+    void a_peers_failure_report_counts_until_a_local_check_passes_and_causes_no_slow_start() {
         healthy("web: eth0 80" + TWO);
 
         reported(1, false, 1);
@@ -194,7 +194,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_failure_seen_here_holds_against_a_peer_and_ends_with_a_recovery() {
+    void a_local_failure_overrides_a_peers_healthy_report_and_ends_with_a_slow_start() {
         healthy("web: eth0 80" + TWO);
         reported(1, false, 1);
         found(1, Status.UNHEALTHY, "connection refused");
@@ -207,7 +207,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void peers_alone_never_take_the_last_targets_of_a_proxy_that_rejects() {
+    void peer_reports_alone_never_remove_the_last_targets_of_a_rejecting_proxy() {
         healthy("web: eth0 80 reject" + TWO);
 
         reported(1, false, 1);
@@ -220,7 +220,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_fault_of_this_host_takes_the_target_out_here_and_neither_it_nor_its_circuit_is_told() {
+    void a_local_fault_removes_the_target_here_but_is_not_sent_to_peers() {
         withBreaker();
 
         foundNoRoute(1);
@@ -232,7 +232,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_circuit_is_told_when_connections_have_opened_it_and_not_when_checks_have() {
+    void an_open_circuit_is_shared_if_connections_opened_it_but_not_if_checks_did() {
         withBreaker();
 
         rig.tell(new Event.ChecksFailed(Map.of(target(1), 5L)));
@@ -245,7 +245,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void forced_health_and_its_release_are_told_but_not_the_removal_of_the_target() {
+    void health_overrides_and_releases_are_shared_but_removing_the_target_is_not() {
         healthy("web: eth0 80" + TWO);
 
         rig.submit(new Event.ForceHealth("web", target(1).endpoint(), Optional.of(false)));
@@ -257,7 +257,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void restored_drains_are_no_new_decisions_even_in_the_turn_of_the_first_configuration() {
+    void restored_drains_are_not_shared_as_new_decisions() {
         Drain drain = Drain.start(new Drain.Event.Start(Duration.ofSeconds(30), 0), rig.now);
         Conditions stored = Conditions.NONE.withDrains(Map.of(target(1), drain)).withForced(Map.of(target(2), false));
 
@@ -270,7 +270,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_restored_state_comes_before_the_first_configuration_also_when_both_arrive_during_a_turn() {
+    void a_restored_state_is_applied_before_a_configuration_that_arrives_in_the_same_iteration() {
         Engine[] engine = new Engine[1];
         Dataplane interrupted = (Dataplane) java.lang.reflect.Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {Dataplane.class}, (_, method, arguments) -> {

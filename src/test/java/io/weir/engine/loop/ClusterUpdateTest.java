@@ -25,7 +25,10 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Facts of peers have the same effect as this node's own, but are not sent on. This node's own facts are sent to the peers. */
+/**
+ * Facts of peers have the same effect as this node's own, but are not forwarded. This node's own facts are sent to the
+ * peers.
+ */
 class ClusterUpdateTest {
 
     private static final NodeId SELF = new NodeId("lb-1");
@@ -44,7 +47,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void a_target_that_a_peer_sees_fail_gets_no_weight_and_says_who_saw_it() {
+    void a_failure_reported_by_a_peer_removes_the_weight_and_names_the_peer() {
         rig.tell(health(false, "connection refused", at(1, PEER)));
 
         assertThat(weight()).isZero();
@@ -56,8 +59,8 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void what_an_operator_has_broadcast_holds_against_the_own_checks_until_the_cluster_replaces_it() {
-        rig.tell(news(
+    void an_operators_broadcast_overrides_local_checks_until_the_cluster_replaces_it() {
+        rig.tell(update(
                 Map.of(TARGET, new SharedFact.Health(false, "its disk", at(1, PEER)).saidByHand()),
                 Map.of(),
                 Map.of()));
@@ -72,7 +75,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void without_a_peers_word_the_own_checks_count_at_once() {
+    void without_a_peer_report_a_local_result_applies_at_once() {
         rig.tell(new Event.HealthChanged(Map.of(TARGET, Optional.of(new Checked(Status.UNHEALTHY, "timeout")))));
 
         assertThat(weight()).isZero();
@@ -81,7 +84,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void a_drain_elsewhere_is_a_drain_here_and_so_is_its_end() {
+    void a_peers_drain_and_undrain_apply_here() {
         rig.flows.put(1, 7L);
         rig.flows.put(2, 7L);
         rig.tell(drain(at(1, PEER), Optional.empty()));
@@ -98,7 +101,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void the_same_news_again_changes_nothing() {
+    void a_repeated_update_changes_nothing() {
         rig.tell(drain(at(1, PEER), Optional.empty()));
         rig.pass(31_000);
         rig.tell(drain(at(1, PEER), Optional.empty()));
@@ -113,7 +116,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void a_drain_that_began_here_is_told_and_completed_when_all_peers_have_no_connection_left() {
+    void a_local_drain_is_shared_and_completes_when_no_peer_has_connections_left() {
         rig.tell(draining(Set.of(PEER, OTHER)));
         rig.submit(new Event.StartDrain(Optional.empty(), ENDPOINT, Optional.of(TIMEOUT)));
         assertThat(rig.decisions).containsExactly(new Decision.Drained(TARGET, TIMEOUT));
@@ -139,7 +142,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void what_peers_have_said_is_taken_back_with_its_kind_and_what_began_here_stays() {
+    void unsharing_a_kind_discards_the_peers_facts_and_keeps_local_ones() {
         rig.tell(drain(at(1, PEER), Optional.empty()));
         rig.tell(new ClusterUpdate(
                 SELF,
@@ -165,7 +168,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void news_that_waits_is_forgotten_with_its_kind_and_what_comes_after_is_not() {
+    void unsharing_a_kind_discards_earlier_queued_updates_but_not_later_ones() {
         rig.engine.tell(drain(at(1, PEER), Optional.empty()));
         rig.engine.tell(ClusterUpdate.without(SELF, Set.of(Kind.DRAIN)));
         rig.tell(new ClusterUpdate(
@@ -199,7 +202,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void counts_of_an_earlier_drain_do_not_end_this_one() {
+    void counts_of_an_earlier_drain_do_not_complete_the_current_one() {
         rig.tell(draining(Set.of(PEER)));
         rig.tell(drain(at(1, PEER), Optional.empty()));
         rig.tell(drain(at(2, PEER), Optional.of(at(1, PEER))));
@@ -223,14 +226,14 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void a_circuit_is_not_opened_by_a_peers_count_where_its_breaker_is_off() {
+    void a_peers_automatic_open_is_ignored_if_the_local_breaker_is_disabled() {
         rig.tell(circuit(new SharedFact.Circuit(1, true, false, "5 errors", at(1, PEER))));
 
         assertThat(circuit().state()).isEqualTo(CircuitStatus.State.CLOSED);
     }
 
     @Test
-    void what_the_operator_does_here_is_told() {
+    void local_operator_commands_are_sent_to_peers() {
         rig.submit(new Event.ForceCircuit(Optional.empty(), ENDPOINT, CircuitAction.OPEN));
         rig.submit(new Event.ForceCircuit(Optional.empty(), ENDPOINT, CircuitAction.CLOSE));
         rig.submit(new Event.StartDrain(Optional.empty(), ENDPOINT, Optional.empty()));
@@ -245,7 +248,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void that_a_target_leaves_the_configuration_is_no_news_of_its_drain_or_circuit() {
+    void removing_a_target_sends_no_decision_about_its_drain_or_circuit() {
         rig.submit(new Event.ForceCircuit(Optional.empty(), ENDPOINT, CircuitAction.OPEN));
         rig.submit(new Event.StartDrain(Optional.empty(), ENDPOINT, Optional.empty()));
         rig.decisions.clear();
@@ -255,7 +258,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void a_target_that_leaves_and_comes_back_is_told_of_anew() {
+    void a_repeated_fact_applies_again_after_its_target_is_removed_and_added() {
         rig.tell(drain(at(1, PEER), Optional.empty()));
         rig.apply("web: eth0 80 -> 10.0.0.2:8080*100");
         rig.apply("web: eth0 80 -> 10.0.0.1:8080*50 10.0.0.2:8080*50");
@@ -266,9 +269,9 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void news_of_targets_that_are_not_configured_are_left_alone() {
+    void facts_about_unconfigured_targets_are_ignored() {
         ProxyTarget unknown = new ProxyTarget("api", ENDPOINT);
-        rig.tell(news(
+        rig.tell(update(
                 Map.of(), Map.of(), Map.of(unknown, new SharedFact.Drain(at(1, PEER), TIMEOUT, Optional.empty()))));
 
         assertThat(rig.engine.snapshot().conditions().isDrained(unknown)).isFalse();
@@ -279,18 +282,18 @@ class ClusterUpdateTest {
     }
 
     private static ClusterUpdate health(boolean healthy, String error, HybridTime at) {
-        return news(Map.of(TARGET, new SharedFact.Health(healthy, error, at)), Map.of(), Map.of());
+        return update(Map.of(TARGET, new SharedFact.Health(healthy, error, at)), Map.of(), Map.of());
     }
 
     private static ClusterUpdate circuit(SharedFact.Circuit circuit) {
-        return news(Map.of(), Map.of(TARGET, circuit), Map.of());
+        return update(Map.of(), Map.of(TARGET, circuit), Map.of());
     }
 
     private static ClusterUpdate drain(HybridTime began, Optional<HybridTime> undone) {
-        return news(Map.of(), Map.of(), Map.of(TARGET, new SharedFact.Drain(began, TIMEOUT, undone)));
+        return update(Map.of(), Map.of(), Map.of(TARGET, new SharedFact.Drain(began, TIMEOUT, undone)));
     }
 
-    private static ClusterUpdate news(
+    private static ClusterUpdate update(
             Map<ProxyTarget, SharedFact.Health> health,
             Map<ProxyTarget, SharedFact.Circuit> circuits,
             Map<ProxyTarget, SharedFact.Drain> drains) {

@@ -103,7 +103,7 @@ class ConvergenceTest {
         });
     }
 
-    /** A random number of random events. */
+    /** Runs a random number of random events. */
     private static History history(Random random, int most, boolean failing) {
         History history = new History(failing);
         for (int i = random.nextInt(most); i >= 0; i--) {
@@ -118,7 +118,10 @@ class ConvergenceTest {
         return history;
     }
 
-    /** A random history: each number decides one event. It computes by itself which targets are allowed. */
+    /**
+     * A random history in which each number selects one event. It computes the allowed targets independently of the
+     * engine.
+     */
     private static final class History {
         private final Rig rig = new Rig();
         private final boolean failing;
@@ -127,9 +130,7 @@ class ConvergenceTest {
         private final Random failures = new Random(1);
         private int nextIndex = 2;
         private final Map<String, Integer> indices = new HashMap<>();
-        /**
-         * The targets that each listener or route was allowed to lead to since the data path last held the whole configuration.
-         */
+        /** The allowed targets of each listener and route, since the data path was last fully synchronized. */
         private final Map<Object, Set<Endpoint>> allowed = new HashMap<>();
 
         History(boolean failing) {
@@ -183,7 +184,7 @@ class ConvergenceTest {
             rig.dataplane.unreadable = kind == 3 && failures.nextInt(3) == 0;
         }
 
-        /** Adds the proxy by its own command or by a whole configuration. */
+        /** Adds or replaces the proxy, with a single command or a whole configuration. */
         private void put(Proxy proxy, Random random) {
             Proxy before = wanted.put(proxy.name(), proxy);
             allowAll();
@@ -260,7 +261,7 @@ class ConvergenceTest {
             return new SniRoute("ab*".charAt(random.nextInt(3)) + ".example.com", group(random), random.nextBoolean());
         }
 
-        /** If a command is refused, nothing has changed: the engine accepts no commands while the data path cannot be read. */
+        /** Runs {@code undo} if the command had no effect: it was refused, or the data path could not be read. */
         private void submit(Event.Command command, Runnable undo) {
             boolean unreadable = rig.dataplane.unreadable;
             long generation = rig.engine.snapshot().generation();

@@ -42,7 +42,7 @@ class EngineTest {
     }
 
     @Test
-    void nothing_is_written_before_a_configuration_has_come() {
+    void nothing_is_written_before_the_first_configuration() {
         rig.links("eth0=2");
         rig.apply(WEB);
         rig.dataplane.takeWrites();
@@ -60,7 +60,7 @@ class EngineTest {
     }
 
     @Test
-    void a_full_mailbox_refuses_and_facts_still_come_through() {
+    void a_full_mailbox_refuses_commands_but_accepts_facts() {
         List<CompletableFuture<Snapshot>> answers = new ArrayList<>();
         for (int i = 0; i <= Mailbox.CAPACITY; i++) {
             answers.add(rig.engine.submit(new RemoveProxy("nobody")));
@@ -74,13 +74,13 @@ class EngineTest {
         assertThat(answers).noneMatch(CompletableFuture::isDone);
 
         while (rig.engine.runOnce(rig.now) > 0) {
-            // each turn takes a batch
+            // each iteration takes one batch
         }
         assertThat(answers).allMatch(CompletableFuture::isCompletedExceptionally);
     }
 
     @Test
-    void commands_that_come_together_share_one_turn_and_only_the_guilty_are_refused() {
+    void queued_commands_share_one_iteration_and_only_invalid_ones_are_refused() {
         rig.links("eth0=2");
         rig.apply();
         CompletableFuture<Snapshot> first = rig.engine.submit(new AddProxy(ProxyText.proxy(WEB)));
@@ -98,7 +98,7 @@ class EngineTest {
     }
 
     @Test
-    void who_asks_for_more_than_there_is_room_for_is_refused_alone() {
+    void a_command_that_exceeds_a_map_is_refused_without_affecting_its_batch() {
         rig.links("eth0=2");
         rig.apply();
         CompletableFuture<Snapshot> small = rig.engine.submit(new AddProxy(ProxyText.proxy(WEB)));
@@ -154,7 +154,7 @@ class EngineTest {
     }
 
     @Test
-    void a_failed_write_is_tried_again_ever_more_slowly_until_it_succeeds() {
+    void a_failed_write_is_retried_with_exponential_backoff() {
         rig.links("eth0=2");
         List<Long> attempts = new ArrayList<>();
         rig.dataplane.refuses = write -> attempts.add(rig.now);
@@ -179,7 +179,7 @@ class EngineTest {
     }
 
     @Test
-    void a_hook_that_was_attached_although_it_was_refused_goes_when_nobody_wants_it_any_more() {
+    void a_hook_attached_despite_an_error_is_detached_when_no_longer_needed() {
         rig.links("eth0=2 eth1=3");
         rig.apply(WEB);
         rig.dataplane.lies = write -> write instanceof Write.Attach;
@@ -192,7 +192,7 @@ class EngineTest {
     }
 
     @Test
-    void a_data_path_that_cannot_be_read_takes_nothing_in() {
+    void commands_fail_while_the_data_path_cannot_be_read() {
         rig.dataplane.unreadable = true;
         rig.links("eth0=2");
 
@@ -203,7 +203,7 @@ class EngineTest {
     }
 
     @Test
-    void an_error_of_its_own_does_not_end_the_loop() {
+    void an_internal_error_does_not_end_the_loop() {
         rig.links("eth0=2");
         rig.dataplane.afterWrite = () -> {
             throw new IllegalStateException("a mistake");
@@ -217,7 +217,7 @@ class EngineTest {
     }
 
     @Test
-    void of_facts_that_wait_the_latest_counts_and_names_add_up() {
+    void the_latest_queued_links_win_and_queued_names_are_merged() {
         rig.apply("web: eth0 80 tcp -> 10.0.0.1:80; a.example -> 10.0.0.2:80; b.example -> 10.0.0.2:80");
         rig.engine.tell(names("a.example", "192.0.2.1"));
         rig.engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
@@ -234,7 +234,7 @@ class EngineTest {
     }
 
     @Test
-    void nothing_to_do_changes_nothing() {
+    void an_idle_iteration_publishes_no_snapshot() {
         rig.links("eth0=2");
         rig.apply(WEB);
         Snapshot before = rig.engine.snapshot();
@@ -245,7 +245,7 @@ class EngineTest {
     }
 
     @Test
-    void statistics_can_be_switched() {
+    void statistics_can_be_enabled_at_runtime() {
         rig.links("eth0=2");
         rig.apply(Settings.DEFAULT, WEB);
 
@@ -256,7 +256,7 @@ class EngineTest {
     }
 
     @Test
-    void a_closed_engine_refuses_what_waits_and_what_comes() throws Exception {
+    void a_closed_engine_refuses_queued_and_new_commands() throws Exception {
         CompletableFuture<Snapshot> waits = rig.engine.submit(new RemoveProxy("web"));
         rig.engine.start().close();
 
@@ -267,7 +267,7 @@ class EngineTest {
     }
 
     @Test
-    void a_change_of_one_route_leaves_the_others_as_they_were_worked_out() {
+    void removing_one_route_reuses_the_plans_of_the_others() {
         rig.links("eth0=2");
         rig.apply(WEB + "; 10.1.0.0/16 -> 10.0.0.3:80; 10.2.0.0/16 -> 10.0.0.4:80; 10.3.0.0/16 -> 10.0.0.5:80");
         Snapshot.ProxyStatus before = rig.engine.snapshot().proxy("web").orElseThrow();

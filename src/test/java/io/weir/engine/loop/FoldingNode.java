@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The engine without planning and writing: makes the same decisions a thousand times as fast. */
+/** The engine without planning and writing. It makes the same decisions a thousand times as fast. */
 public final class FoldingNode {
 
     private final Mailbox mailbox = new Mailbox();
@@ -35,9 +35,9 @@ public final class FoldingNode {
     }
 
     /**
-     * One turn, in the engine's order.
+     * Runs one iteration, in the same order as the engine.
      *
-     * @param connections the connections of all targets; empty between two counts
+     * @param connections the connections of all targets; empty if no count is due
      */
     public void turn(List<Command> commands, Optional<Map<ProxyTarget, Long>> connections, long now) {
         List<Fact> facts = new ArrayList<>(mailbox.takeFacts());

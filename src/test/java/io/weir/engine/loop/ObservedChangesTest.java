@@ -22,7 +22,7 @@ class ObservedChangesTest {
     private final Proxy named = ProxyText.proxy("api: eth0 81 -> api.example:8080");
 
     @Test
-    void what_was_seen_again_touches_nothing() {
+    void unchanged_observations_affect_no_proxy() {
         ObservedChanges difference =
                 since(BEFORE.withLinks(Map.of("eth0", new Event.Link(2))).withNames(BEFORE.names()));
 
@@ -31,7 +31,7 @@ class ObservedChangesTest {
     }
 
     @Test
-    void a_name_with_other_addresses_touches_only_who_speaks_of_it() {
+    void a_changed_host_name_affects_only_proxies_that_use_it() {
         ObservedChanges difference =
                 since(BEFORE.withNames(Map.of("api.example", List.of(IpAddress.parse("10.0.0.2")))));
 
@@ -40,7 +40,7 @@ class ObservedChangesTest {
     }
 
     @Test
-    void an_interface_with_another_index_touches_who_listens_on_it() {
+    void a_changed_interface_index_affects_proxies_that_listen_on_it() {
         ObservedChanges difference = since(BEFORE.withLinks(Map.of("eth0", new Event.Link(3))));
 
         assertThat(difference.touched().test(fixed)).isTrue();
@@ -48,7 +48,7 @@ class ObservedChangesTest {
     }
 
     @Test
-    void an_interface_that_comes_touches_only_who_speaks_of_it() {
+    void a_new_interface_affects_only_proxies_that_use_it() {
         Proxy scoped = ProxyText.proxy("far: eth0 82 -> [fe80::9%eth1]:8080");
         ObservedChanges difference =
                 since(BEFORE.withLinks(Map.of("eth0", new Event.Link(2), "eth1", new Event.Link(3))));
@@ -58,7 +58,7 @@ class ObservedChangesTest {
     }
 
     @Test
-    void an_interface_with_another_index_does_not_touch_who_has_an_address() {
+    void a_changed_interface_index_does_not_affect_a_proxy_with_a_vip() {
         Proxy vip = ProxyText.proxy("vip: eth0 10.9.0.1 80 -> 10.0.0.9:8080");
 
         assertThat(since(BEFORE.withLinks(Map.of("eth0", new Event.Link(3))))

@@ -26,7 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Replaces the whole configuration: only the differences are written, all of them or none. */
+/** Replacing the whole configuration writes only the differences, and either all of them or none. */
 class ReplaceTest {
 
     private static final String WEB =
@@ -48,7 +48,7 @@ class ReplaceTest {
     }
 
     @Test
-    void the_same_configuration_read_anew_changes_nothing() {
+    void reloading_the_same_configuration_writes_nothing() {
         Snapshot before = rig.engine.snapshot();
 
         assertThat(replace(WEB, DNS)).isCompletedWithValueMatching(Snapshot::synchronised);
@@ -58,7 +58,7 @@ class ReplaceTest {
     }
 
     @Test
-    void a_proxy_that_has_changed_is_written_and_no_other() {
+    void only_the_changed_proxy_is_written() {
         Snapshot before = rig.engine.snapshot();
 
         assertThat(replace(OTHER_WEB, DNS)).isCompletedWithValueMatching(Snapshot::synchronised);
@@ -77,7 +77,7 @@ class ReplaceTest {
     }
 
     @Test
-    void whichever_write_is_refused_all_is_as_it_was_before() {
+    void a_failure_of_any_write_restores_the_previous_configuration() {
         drain();
         Image before = rig.dataplane.read();
         int refused = 0;
@@ -127,7 +127,7 @@ class ReplaceTest {
     }
 
     @Test
-    void what_cannot_be_put_back_at_once_is_put_back_when_the_kernel_takes_writes_again() {
+    void a_failed_rollback_is_completed_when_the_kernel_accepts_writes_again() {
         Image before = rig.dataplane.read();
         int[] seen = {0};
         rig.dataplane.refuses = write -> seen[0]++ >= 2;
@@ -146,7 +146,7 @@ class ReplaceTest {
     }
 
     @Test
-    void an_interface_that_cannot_be_attached_takes_the_whole_change_back() {
+    void a_failed_attach_rolls_back_the_whole_change() {
         rig.dataplane.refuses = write -> write instanceof Write.Attach;
 
         assertThat(replace(OTHER_WEB, DNS, API).exceptionNow()).isInstanceOf(DataplaneException.class);
@@ -170,7 +170,7 @@ class ReplaceTest {
     }
 
     @Test
-    void a_new_listener_on_an_interface_that_is_not_there_is_refused_but_one_that_has_gone_may_come_back() {
+    void a_missing_interface_is_refused_only_if_it_was_not_configured_before() {
         assertThat(replace("web: eth00 80 tcp -> 10.0.0.1:80").exceptionNow())
                 .hasMessageContaining("'web' cannot listen on eth00: there is no interface of this name");
         assertThat(rig.dataplane.takeWrites()).isEmpty();
@@ -182,7 +182,7 @@ class ReplaceTest {
     }
 
     @Test
-    void an_interface_that_was_given_another_name_stays_attached_until_the_configuration_follows() {
+    void a_renamed_interface_stays_attached_until_the_configuration_is_updated() {
         rig.links("eth7=2 eth1=3");
 
         assertThat(rig.dataplane.takeWrites()).noneMatch(Write.Detach.class::isInstance);
@@ -193,7 +193,7 @@ class ReplaceTest {
     }
 
     @Test
-    void nothing_is_let_go_for_an_interface_that_cannot_be_attached() {
+    void the_old_interface_stays_attached_if_its_replacement_cannot_be_attached() {
         rig.dataplane.refuses = write -> write instanceof Write.Attach;
 
         assertThat(replace("web: eth1 80 tcp -> 10.0.0.1:8080")).isCompletedExceptionally();
@@ -203,7 +203,7 @@ class ReplaceTest {
     }
 
     @Test
-    void what_others_asked_for_in_the_same_turn_stays_when_it_is_taken_back() {
+    void a_rollback_keeps_the_other_commands_of_the_same_iteration() {
         rig.dataplane.refuses = write -> write instanceof Write.Attach;
         CompletableFuture<Snapshot> first =
                 rig.engine.submit(new AddProxy(ProxyText.proxy("a: eth0 82 -> 10.0.0.5:1")));
@@ -221,7 +221,7 @@ class ReplaceTest {
     }
 
     @Test
-    void drains_and_declared_health_stay_with_targets_that_stay() {
+    void drains_and_health_overrides_are_kept_only_for_targets_that_remain() {
         drain();
         rig.dataplane.emptyGroups = true;
         rig.submit(new Event.ForceHealth("dns", Endpoint.parse("10.0.0.3:53"), Optional.of(false)));
@@ -230,7 +230,7 @@ class ReplaceTest {
 
         Conditions conditions = rig.engine.snapshot().conditions();
         assertThat(conditions.isDrained(DRAINED)).isTrue();
-        assertThat(conditions.forced()).isEmpty(); // of a removed proxy
+        assertThat(conditions.forced()).isEmpty(); // the overridden target's proxy was removed
         assertThat(rig.engine.snapshot().proxy("web").orElseThrow().targets())
                 .extracting(Snapshot.TargetStatus::weight)
                 .containsExactly(100, 0);

@@ -23,7 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** An engine without a thread, with a data path in memory and a clock that the test moves. */
+/** An engine without a thread, with an in-memory data path and a clock that the test advances. */
 final class Rig {
 
     final MemoryDataplane dataplane = MemoryDataplane.strict();
@@ -60,7 +60,7 @@ final class Rig {
         return new Engine(dataplane, new Flows(), this::tallies, () -> now, outbox);
     }
 
-    /** Connections by target. Those of one proxy have a key with both; otherwise they count for the target. */
+    /** Flow counts from {@code flowsByProxy}, or else from {@code flows}. */
     private final class Flows implements ActiveFlows {
 
         @Override
@@ -107,7 +107,7 @@ final class Rig {
                 control.vrrpNotifyFifo());
     }
 
-    /** Starts a new engine on the same data path. It knows nothing at first. */
+    /** Starts a new engine with an empty state on the same data path. */
     void restart() {
         engine = engine();
     }
@@ -128,7 +128,7 @@ final class Rig {
         engine.runOnce(now);
     }
 
-    /** {@code eth0=2 eth1=3} */
+    /** Reports the interfaces in a text such as {@code eth0=2 eth1=3}. */
     void links(String text) {
         Map<String, Event.Link> links = new HashMap<>();
         Arrays.stream(text.trim().split(" +")).filter(word -> !word.isEmpty()).forEach(word -> {

@@ -36,8 +36,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs the transcripts in {@code scenarios/}. Lines with {@code >} are events. The lines below are all resulting writes in their
- * order; {@code !} is the answer to the caller.
+ * Runs the transcripts in {@code scenarios/}. A line with {@code >} is an event, and the lines below it are the
+ * resulting writes in order. A line with {@code !} is the answer to the caller.
  */
 class ScenarioTest {
 
@@ -51,7 +51,7 @@ class ScenarioTest {
 
     @ParameterizedTest
     @MethodSource("scenarios")
-    void the_transcript_is_what_happens(Path file) throws IOException {
+    void the_engine_produces_the_recorded_transcript(Path file) throws IOException {
         Run run = new Run();
         for (String line : Files.readAllLines(file)) {
             if (line.startsWith("#") || line.isBlank()) {
@@ -71,14 +71,15 @@ class ScenarioTest {
         private Settings settings = Settings.DEFAULT;
 
         void happen(String line) {
-            String verb = line.contains(" ") ? line.substring(0, line.indexOf(' ')) : line;
-            String rest = line.substring(Math.min(line.length(), verb.length() + 1));
-            switch (verb) {
+            String name = line.contains(" ") ? line.substring(0, line.indexOf(' ')) : line;
+            String rest = line.substring(Math.min(line.length(), name.length() + 1));
+            switch (name) {
                 case "links" -> rig.links(rest);
                 case "paths" -> rig.tell(new Event.PathsChanged(paths(rest)));
                 case "names" -> rig.tell(new Event.NamesResolved(names(rest)));
                 case "settings" -> settings = settings(rest);
-                case "apply" -> told(rest.isBlank() ? rig.apply(settings) : rig.apply(settings, rest.split(" & ")));
+                case "apply" ->
+                    printAnswer(rest.isBlank() ? rig.apply(settings) : rig.apply(settings, rest.split(" & ")));
                 case "add" -> command(new Event.AddProxy(ProxyText.proxy(rest)));
                 case "remove" -> command(new Event.RemoveProxy(rest));
                 case "route" -> command(new Event.AddRoute(first(rest), ProxyText.route(after(rest))));
@@ -127,23 +128,23 @@ class ScenarioTest {
                     rig.engine
                             .snapshot()
                             .hooks()
-                            .forEach(hook -> say(hook.interfaceName() + " "
+                            .forEach(hook -> print(hook.interfaceName() + " "
                                     + hook.purposes() + " "
                                     + hook.attached().map(Object::toString).orElse("-") + ": "
                                     + hook.why()));
                 case "status" -> status();
                 default -> throw new IllegalArgumentException("no such line: " + line);
             }
-            rig.dataplane.takeWrites().forEach(write -> say(WriteText.of(write)));
+            rig.dataplane.takeWrites().forEach(write -> print(WriteText.of(write)));
         }
 
         private void status() {
             Snapshot snapshot = rig.engine.snapshot();
-            say(snapshot.synchronised() ? "synchronised" : "not synchronised");
-            snapshot.lastError().ifPresent(error -> say("last error: " + error));
+            print(snapshot.synchronised() ? "synchronised" : "not synchronised");
+            snapshot.lastError().ifPresent(error -> print("last error: " + error));
             snapshot.proxies()
                     .forEach(proxy -> proxy.targets()
-                            .forEach(target -> say(proxy.proxy().name() + " "
+                            .forEach(target -> print(proxy.proxy().name() + " "
                                     + target.endpoint().map(Object::toString).orElse("?") + " weight " + target.weight()
                                     + " "
                                     + target.reason().text())));
@@ -151,16 +152,19 @@ class ScenarioTest {
             conditions.drains().keySet().stream()
                     .sorted()
                     .map(target -> conditions.drain(target).orElseThrow())
-                    .forEach(drain -> say("drain of " + drain.target() + ": " + drain.state() + ", " + drain.current()
+                    .forEach(drain -> print("drain of " + drain.target() + ": " + drain.state() + ", " + drain.current()
                             + " of " + drain.initial() + " connections left"));
             conditions.circuits().keySet().stream()
                     .sorted()
-                    .forEach(target -> say("circuit of " + target + ": "
+                    .forEach(target -> print("circuit of " + target + ": "
                             + conditions.circuit(target).state() + " "
                             + conditions.circuit(target).why()));
         }
 
-        /** {@code 1 active 5 syns 9 handshakes 7 resets 1 timeouts 0 early 0} */
+        /**
+         * Sets a target's counters from a text such as {@code 1 active 5 syns 9 handshakes 7 resets 1 timeouts 0 early
+         * 0}.
+         */
         private void tally(String text) {
             Map<String, Long> counts = new HashMap<>();
             String[] words = text.split(" ");
@@ -178,21 +182,21 @@ class ScenarioTest {
                             counts.getOrDefault("early", 0L)));
         }
 
-        /** {@code source 10 20}: the rate in a second, and the burst. */
+        /** Parses a text such as {@code source 10 20}, with the rate per second and the burst. */
         private static RateLimits limits(String text) {
             String[] words = text.split(" ");
             Rate rate = new Rate(Integer.parseInt(words[1]), Integer.parseInt(words[2]));
             return words[0].equals("source") ? RateLimits.ofSources(rate) : RateLimits.ofTargets(rate);
         }
 
-        /** {@code web 10.0.0.1:8080 …}; {@code *} stands for all proxies. */
+        /** Parses a text such as {@code web 10.0.0.1:8080 …}, where {@code *} stands for all proxies. */
         private static ProxyTarget target(String text) {
             String[] words = text.split(" ");
             return new ProxyTarget(words[0], Endpoint.parse(words[1]));
         }
 
         private static Optional<String> proxy(String text) {
-            return Optional.of(first(text)).filter(name -> !name.equals("*"));
+            return Optional.of(first(text)).filter(proxy -> !proxy.equals("*"));
         }
 
         private static Optional<Duration> timeout(String text) {
@@ -215,21 +219,21 @@ class ScenarioTest {
         }
 
         private void command(Command command) {
-            told(rig.submit(command));
+            printAnswer(rig.submit(command));
         }
 
-        private void told(CompletableFuture<Snapshot> answer) {
+        private void printAnswer(CompletableFuture<Snapshot> answer) {
             if (!answer.isDone()) {
-                say("! waits");
+                print("! waits");
             } else if (answer.isCompletedExceptionally()) {
                 Throwable error = answer.exceptionNow();
                 Optional<Reason> reason =
                         error instanceof RefusedException refused ? Optional.of(refused.reason()) : Optional.empty();
-                say("! " + reason.map(Object::toString).orElse("DATA PATH") + ": " + error.getMessage());
+                print("! " + reason.map(Object::toString).orElse("DATA PATH") + ": " + error.getMessage());
             }
         }
 
-        private void say(String text) {
+        private void print(String text) {
             transcript.append("  ").append(text).append('\n');
         }
 

@@ -21,7 +21,10 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A client's address alone chooses a slot. So two groups send it to one host if they have the same hosts in the same slots. */
+/**
+ * With persistence, the client's address alone chooses a slot. So two groups send a client to the same host if they
+ * have the same hosts in the same slots.
+ */
 class SessionPersistenceTest {
 
     private static final String HTTP =
@@ -37,13 +40,13 @@ class SessionPersistenceTest {
     }
 
     @Test
-    void two_ports_of_the_same_hosts_have_each_host_in_the_same_slots() {
+    void proxies_with_the_same_hosts_on_different_ports_have_the_same_table() {
         rig.apply(HTTP, HTTPS);
         assertThat(hosts(443)).hasSizeGreaterThan(1000).isEqualTo(hosts(80));
     }
 
     @Test
-    void so_have_the_clients_of_a_source_route_with_persistence() {
+    void a_persistent_source_route_with_the_same_hosts_has_the_same_table() {
         rig.apply(
                 HTTP,
                 "ssh: eth0 22 -> 10.0.0.9:22; 10.0.0.0/8 persistent -> 10.0.0.1:22*50 10.0.0.2:22*30 10.0.0.3:22*20");
@@ -51,13 +54,13 @@ class SessionPersistenceTest {
     }
 
     @Test
-    void without_persistence_the_ports_count_as_well() {
+    void without_persistence_the_table_also_depends_on_the_ports() {
         rig.apply(HTTP.replace(" persistent", ""), HTTPS.replace(" persistent", ""));
         assertThat(hosts(443)).hasSameSizeAs(hosts(80)).isNotEqualTo(hosts(80));
     }
 
     @Test
-    void a_group_that_stays_gets_its_other_table_when_persistence_is_switched_on() {
+    void an_unchanged_group_gets_a_new_table_when_persistence_is_enabled() {
         Proxy https = ProxyText.proxy(HTTPS);
         Proxy before = new Proxy(
                 https.name(), https.listen(), https.defaultGroup(), List.of(), List.of(), false, Optional.empty());
@@ -68,7 +71,7 @@ class SessionPersistenceTest {
     }
 
     @Test
-    void a_tunnel_brings_clients_to_targets_of_both_families_while_it_is_there() {
+    void targets_of_both_families_serve_only_while_a_tunnel_is_configured() {
         Proxy direct = ProxyText.proxy("https: eth0 10.9.0.2 443 persistent -> 10.0.0.1:443*50 [2001:db8::1]:443*50")
                 .with(ProxyOption.MODE, Mode.DSR);
         apply(direct);

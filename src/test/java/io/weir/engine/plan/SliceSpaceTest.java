@@ -19,7 +19,7 @@ class SliceSpaceTest {
     }
 
     @Test
-    void overlapping_and_touching_slices_are_one() {
+    void overlapping_and_adjacent_slices_leave_no_gap() {
         space.take(new Slice(0, 10));
         space.take(new Slice(20, 10));
         space.take(new Slice(5, 15));
@@ -42,7 +42,7 @@ class SliceSpaceTest {
     }
 
     @Test
-    void nothing_fits_into_what_is_full() {
+    void a_full_array_refuses_tables() {
         space.take(new Slice(0, SliceSpace.CAPACITY - 1));
 
         assertThat(space.allows(251)).isFalse();

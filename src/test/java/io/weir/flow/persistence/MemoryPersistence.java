@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 
-/** A table of stored clients that behaves as the data path's does, on a clock of the test. */
+/** An in-memory persistence table that behaves like the data path's, on the test's clock. */
 public final class MemoryPersistence implements PersistenceTable {
 
     private record Stored(Optional<Endpoint> server, long since, long expires, long changed) {}
@@ -18,12 +18,12 @@ public final class MemoryPersistence implements PersistenceTable {
     private final Map<PersistenceEntry.Key, Stored> entries = new LinkedHashMap<>();
     private final LongSupplier clock;
 
-    /** @param clock in milliseconds */
+    /** @param clock the time in milliseconds */
     public MemoryPersistence(LongSupplier clock) {
         this.clock = clock;
     }
 
-    /** A client has connected. */
+    /** Records a client's connection. */
     public synchronized void enter(PersistenceEntry.Key key, Endpoint server, Duration timeout) {
         put(new PersistenceEntry(key, Optional.of(server), Duration.ZERO, timeout), clock.getAsLong());
     }
