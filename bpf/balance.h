@@ -18,7 +18,7 @@
 /* The steps that find a packet's flow, or its listener. */
 static __always_inline enum step find_flow(hook_context *context, struct scratch *scratch, bool egress)
 {
-	/* A packet of a confirmed flow gets that flow's target, whatever the configuration says now. */
+	/* A packet of a confirmed flow gets that flow's target, regardless of the current configuration. */
 	enum step step = find_confirmed(context, scratch);
 
 	if (step == STEP_TRACK_CONFIRMED_REQUEST && !egress)

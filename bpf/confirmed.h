@@ -91,7 +91,9 @@ __noinline enum step find_confirmed(hook_context *context, struct scratch *scrat
 	return direction == DIRECTION_FORWARD ? STEP_TRACK_CONFIRMED_REQUEST : STEP_TRACK_CONFIRMED_REPLY;
 }
 
-/* Applies an event to the confirmed flow of the packet in hand. Returns the state before, or FLOW_NONE if nothing changed. */
+/*
+ * Applies an event to the current packet's confirmed flow. Returns the previous state, or FLOW_NONE if nothing changed.
+ */
 static __always_inline enum flow_state confirmed_change(const struct scratch *scratch, enum flow_event event,
 							__u8 added)
 {
@@ -99,7 +101,7 @@ static __always_inline enum flow_state confirmed_change(const struct scratch *sc
 }
 
 /*
- * Whether the packet could change its flow's state although the card may have stripped its VLAN tag. XDP cannot tell then which
+ * Whether the packet could change its flow's state although the NIC may have stripped its VLAN tag. XDP cannot tell then which
  * interface the packet belongs to, and leaves it to TC, which sees the tag.
  */
 static __always_inline bool must_defer_for_vlan(const struct scratch *scratch)
@@ -146,7 +148,10 @@ static __always_inline void track_close(hook_context *context, const struct scra
 		counters->early_resets++;
 }
 
-/* After a client's RST, the next connection from its port needs its own turn, its own place and its own retries. */
+/*
+ * After a client's RST, the next connection from its port needs a new selection: round robin, connection limits and
+ * retries apply to it.
+ */
 static __always_inline bool chooses_anew(const struct flow *flow, const struct service *service)
 {
 	const struct settings *settings = settings_find();
@@ -239,8 +244,8 @@ static __always_inline bool end_udp_if_target_gone(struct scratch *scratch, stru
 }
 
 /*
- * Whether a peer has balanced this request of direct server return to this host. The local flow dates from the time when this node
- * had the VIP. The peer takes it over once it is idle, and a SYN ends it.
+ * Whether a peer has balanced this direct server return request to this host. The local flow is left over from when
+ * this node had the VIP. The peer takes it over once it is idle, and a SYN ends it.
  */
 static __always_inline bool yields_to_own_server(hook_context *context, struct scratch *scratch)
 {

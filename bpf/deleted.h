@@ -30,7 +30,10 @@ static __always_inline bool is_unrelated_reply(hook_context *context, struct pac
 	return !mode_translates_source(flow) && is_direct_reply(context, packet);
 }
 
-/* Whether the packet belongs to a deleted flow. If so, scratch->entry has the record afterwards, and otherwise still the key. */
+/*
+ * Whether the packet belongs to a deleted flow. If so, the record is copied to scratch->entry; otherwise the key stays
+ * there.
+ */
 __noinline bool find_deleted(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();

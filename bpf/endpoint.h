@@ -14,15 +14,16 @@
 #include "mode/mode.h"
 #include "output/next_hop.h"
 
-/* A global function, so that the key of its lookup takes none of the callers' stack. */
+/* A global function, so that the lookup key is not on the callers' stack. */
 __noinline bool is_from_own_address(struct packet *packet)
 {
 	return packet && is_own_address(packet->family, packet->key.source);
 }
 
 /*
- * Whether a reply at egress, whose rewrite is in the scratch memory, comes from this host and goes to a source address of full NAT.
- * It is translated where it arrives: at the peer that has this address, or at the loopback interface.
+ * Whether a reply at egress comes from this host and goes to a source address of full NAT. Its rewrite must be in the
+ * scratch memory. Such a reply is translated on arrival: at the peer that has this address, or at the loopback
+ * interface.
  */
 static __always_inline bool is_own_full_nat_reply(struct scratch *scratch)
 {
@@ -46,7 +47,7 @@ __noinline bool leaves_by_gateway(hook_context *context, struct packet *packet)
 	       !same_address(fib.ipv6_dst, packet->key.destination);
 }
 
-/* Whether the listener of a flow is in full NAT, so that its servers need no route through the node with the VIP. */
+/* Whether a flow's listener uses full NAT, so that its servers need no route through the node with the VIP. */
 __noinline bool has_full_nat_listener(struct flow_entry *entry)
 {
 	const struct service *service = entry ? listener_at(entry->addresses.vip, entry->flow.vip_port,

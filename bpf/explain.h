@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Says what would happen to a connection, for "weir explain". It calls the functions that a packet would meet, but none that inserts a
- * flow, takes a token or a turn, or counts anything.
+ * Predicts what would happen to a connection, for "weir explain". It calls the same functions as a packet would, except
+ * those that insert a flow, take a token, advance round robin or update counters.
  */
 #ifndef WEIR_EXPLAIN_H
 #define WEIR_EXPLAIN_H
@@ -20,7 +20,7 @@ static __always_inline struct question *question_find(void)
 	return bpf_map_lookup_elem(&questions, &zero);
 }
 
-/* Makes the first packet of the connection, as the parser would have left it. */
+/* Builds the parsed form of the connection's first packet. */
 static __always_inline void packet_from_question(struct packet *packet, const struct question *question)
 {
 	*packet = (struct packet){
@@ -76,7 +76,7 @@ static __always_inline enum choice_by choice_of(struct scratch *scratch)
 	return scratch->service.flags & SERVICE_LEAST ? BY_LOAD : scratch->choice.has_turn ? BY_TURN : BY_HASH;
 }
 
-/* What open_flow() does before it changes anything. */
+/* The part of open_flow() that has no side effects. */
 __noinline enum reason explain_target(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
@@ -133,7 +133,10 @@ __noinline bool assign_unless_in_conflict(struct scratch *scratch, __u32 index)
 	return scratch && !assignment_conflicts(scratch, index);
 }
 
-/* What reselect_target() does with the client's second packet, if its port is in use at the target by another listener. */
+/*
+ * Predicts reselect_target() for the client's second packet, if another listener already uses the client's port at the
+ * target.
+ */
 __noinline enum reason explain_conflict(struct scratch *scratch)
 {
 	__u32 chosen = scratch ? scratch->entry.flow.target : 0;
@@ -166,7 +169,9 @@ static __always_inline enum reason explain_new(hook_context *context, struct scr
 	return reason ?: mode_finds_source(scratch) ? REASON_NONE : REASON_NO_SOURCE_PORT;
 }
 
-/* Whether the record in scratch->entry is only remembered. For UDP, the next datagram would end it. */
+/*
+ * Whether the record in scratch->entry is of a connection that has ended, or for UDP would end with the next datagram.
+ */
 __noinline bool explain_is_over(struct scratch *scratch)
 {
 	const struct flow *flow = scratch ? &scratch->entry.flow : NULL;
@@ -178,7 +183,7 @@ __noinline bool explain_is_over(struct scratch *scratch)
 	return !is_open(flow, flow_word(flow)) || is_closed_unseen(flow, flow_word(flow));
 }
 
-/* Whether track_syn() would send the next connection by that record. */
+/* Whether track_syn() would reuse that record for the next connection. */
 __noinline bool explain_is_reused(struct scratch *scratch)
 {
 	struct service *service = scratch ? listener_find(&scratch->packet) : NULL;

@@ -36,7 +36,7 @@ static __always_inline struct flow_bucket *prefetch_home_bucket(struct flow_entr
 	return bucket;
 }
 
-/* The counters of a target whose cached hop can take the packet; NULL if there is none. */
+/* Returns a target's counters, or NULL if its cached hop cannot take the packet. */
 static __always_inline struct target_counters *reachable_target(const struct packet *packet, __u32 index,
 								const struct settings *settings)
 {

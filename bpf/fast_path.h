@@ -11,7 +11,7 @@
 #include "hook/xdp.h"
 #include "output/next_hop.h"
 
-/* Returned in place of a verdict, with the packet unchanged. It names the function that takes the packet next. */
+/* Returned instead of a verdict, with the packet unchanged. It selects the function that handles the packet next. */
 enum fast_result {
 	SLOW_PATH = -1, /* balance() */
 	FAST_SYN = -2, /* forward_syn() */
@@ -51,7 +51,7 @@ static __always_inline bool find_established(struct established *found, const st
 			  same_address(addresses->target, entry.addresses.target));
 }
 
-/* The same for a reply to a source address, by the index of source ports. */
+/* Like find_established(), for a reply to a source address. Uses the index of source ports. */
 static __always_inline bool find_established_by_port(struct established *found, const struct packet *packet,
 						     const struct settings *settings)
 {
@@ -76,7 +76,7 @@ static __always_inline bool find_established_by_port(struct established *found, 
 }
 
 /*
- * Whether the checksum is only that of the pseudo header, because the sender left the rest to the card (CHECKSUM_PARTIAL). One
+ * Whether the checksum is only that of the pseudo header, because the sender left the rest to the NIC (CHECKSUM_PARTIAL). One
  * complete checksum in 65,536 looks the same, and is left to TC needlessly.
  */
 static __always_inline bool has_partial_checksum(hook_context *context, const struct packet *packet)
@@ -139,7 +139,7 @@ static __always_inline enum fast_result classify_handshake(const struct packet *
 	}
 }
 
-/* Forwards a packet of the flow that was found. Its way of forwarding is a constant, so no mode pays for another. */
+/* Forwards a packet of the flow that was found. The mode is a compile-time constant, so each mode gets its own code. */
 static __always_inline int forward_found(hook_context *context, const struct packet *packet,
 					 const struct established *found, enum direction direction, enum flow_mode way,
 					 const struct settings *settings)

@@ -45,8 +45,9 @@ static __always_inline bool quotes_tunnel(hook_context *context, const struct qu
 }
 
 /*
- * Lets the kernel learn the MTU of a tunnel's path. It ignores "too big" about a protocol for which it has no socket or device, but not
- * about an echo reply. So the quote becomes one. Clients are then told by obstacle_without_stack().
+ * Lets the kernel learn the path MTU of a tunnel. It ignores "too big" for a protocol without a socket or device, but
+ * accepts it for an echo reply, so the quote is rewritten into one. obstacle_without_stack() then reports the MTU to
+ * clients.
  */
 __noinline int learn_tunnel_mtu(hook_context *context, struct packet *packet, struct quote *quote)
 {
@@ -72,7 +73,10 @@ __noinline int learn_tunnel_mtu(hook_context *context, struct packet *packet, st
 	return icmp_fix_checksum(context, packet, delta + *protocol, 0);
 }
 
-/* Fills scratch->rewrite for a connection without a record, whose packets may pass another node. The target is found as for them. */
+/*
+ * Fills scratch->rewrite for a connection without a record, whose packets may pass another node. The same hash selects
+ * its target.
+ */
 __noinline bool quote_select_target(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
@@ -132,7 +136,7 @@ static __always_inline bool reports_harmful_mtu(hook_context *context, const str
 				    bpf_ntohl(icmp->rest) & (family == FAMILY_V4 ? 0xffff : ~0u));
 }
 
-/* Goes on with an error whose flow was found. */
+/* Handles an error whose flow was found. */
 static __always_inline enum step icmp_apply(hook_context *context, struct scratch *scratch)
 {
 	if (reports_harmful_mtu(context, scratch))

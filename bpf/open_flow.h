@@ -20,7 +20,10 @@ static __always_inline const struct target *target_at(__u32 index)
 	return bpf_map_lookup_elem(&targets, &index);
 }
 
-/* The targets that are tried in place of the chosen one: those of the next slots, then the members. -1 after the last. */
+/*
+ * Returns the nth alternative to the chosen target: first the targets of the next slots, then the group's members. -1
+ * after the last.
+ */
 __noinline int nth_other_target(struct choice *choice, __u32 n)
 {
 	if (!choice)
@@ -29,7 +32,7 @@ __noinline int nth_other_target(struct choice *choice, __u32 n)
 				  nth_member(choice->slice.offset, choice->slice.size, n);
 }
 
-/* This is a global function, so that the verifier checks it once and not for each turn of the loop below. */
+/* A global function, so that the verifier checks it once and not for each iteration of the loop below. */
 __noinline bool target_can_answer(struct scratch *scratch, __u32 index)
 {
 	const struct target *target = target_at(index);
@@ -38,8 +41,8 @@ __noinline bool target_can_answer(struct scratch *scratch, __u32 index)
 }
 
 /*
- * Selects again when the hash names the client itself. The next target in the Maglev table is taken, so all nodes agree. If the
- * client has nearly all slots, the group's members are tried in order.
+ * Selects another target if the hash selects the client itself. It takes the next target in the Maglev table, so all
+ * nodes agree. If the client has nearly all slots, the group's members are tried in order.
  */
 __noinline int select_other_than_client(struct scratch *scratch)
 {
@@ -107,7 +110,7 @@ static __always_inline enum reason flow_begin(hook_context *context, struct scra
 	return mode_is_plain_listener(&scratch->service) ? REASON_NONE : mode_choose(context, scratch);
 }
 
-/* Nobody can tell which of two SYNs will be answered, so the handshake is not measured (Karn's algorithm). */
+/* After a retransmitted SYN, the handshake's duration is ambiguous and is not measured (Karn's algorithm). */
 static __always_inline void note_repeated_syn(struct flow_entry *entry)
 {
 	if (entry->flow.state == FLOW_SYN_SENT && entry->flow.syn_time) {
@@ -117,8 +120,8 @@ static __always_inline void note_repeated_syn(struct flow_entry *entry)
 }
 
 /*
- * Whether the packet that would open the single-use flow in scratch->entry has a half-open flow already, which then replaces the entry.
- * That of an earlier connection is removed.
+ * Whether the single-use flow in scratch->entry already exists as a half-open flow. If so, that flow is copied to the
+ * entry. A half-open flow of an earlier connection is removed.
  */
 __noinline bool find_repeated_open(struct scratch *scratch)
 {
@@ -272,7 +275,10 @@ __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 	}
 }
 
-/* Assigns the entry to a target, and returns whether that can serve it. skipped has two targets of 16 bits that need no try. */
+/*
+ * Assigns the entry to a target, and returns whether the target can serve it. skipped holds two 16-bit target indices
+ * to skip.
+ */
 __noinline bool try_other_target(struct scratch *scratch, __u32 index, __u32 skipped, __u32 retries)
 {
 	return scratch && index != skipped >> 16 && index != (__u16)skipped && !was_tried(retries, index) &&
@@ -301,7 +307,7 @@ static __always_inline bool assign_other_target(struct scratch *scratch)
 	return false;
 }
 
-/* The flow stays with its target, whose next refusal the client gets. */
+/* Stops retrying: the flow keeps its target, and the next refusal is forwarded to the client. */
 static __always_inline void end_retries(struct flow_entry *entry)
 {
 	if (!(entry->flow.answered & ANSWERED_REFUSED))
@@ -321,7 +327,10 @@ static __always_inline void count_retry(__u32 target, bool was_silent)
 	count_reason(REASON_RETRIED);
 }
 
-/* Opens the flow again with another target. If there is none, the packet is refused if scratch->reason is set, and else stays. */
+/*
+ * Reopens the flow with another target. If there is none, the packet is refused if scratch->reason is set; otherwise
+ * the flow keeps its target.
+ */
 __noinline enum step reselect_target(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
@@ -361,7 +370,7 @@ __noinline enum step reselect_target(hook_context *context, struct scratch *scra
 	return STEP_TRACK_UNCONFIRMED_REQUEST;
 }
 
-/* Inserts a flow that needs a source port. The port is reserved first, so that no record ever has one that is another flow's. */
+/* Inserts a flow that needs a source port. The port is reserved first, so that two records never have the same port. */
 __noinline enum step take_port(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Copies packets for "weir trace", before and after the data path has handled them. While nothing is traced, a packet pays for one
- * comparison. The node moves settings.trace_until on while its reader lives, so a trace also ends when the node dies.
+ * Copies packets for "weir trace", before and after the data path has handled them. While tracing is off, it costs one
+ * comparison per packet. The node keeps extending settings.trace_until while a client reads, so a trace also ends when
+ * the node dies.
  */
 #ifndef WEIR_TRACE_H
 #define WEIR_TRACE_H
@@ -29,7 +30,10 @@ static __always_inline bool is_tracing(void)
 	return settings && settings->trace_until;
 }
 
-/* Returns the length of the whole frame. Kernels before 5.18 cannot copy at XDP, and give only that. */
+/*
+ * Copies the start of the frame, and returns its full length. Kernels before 5.18 cannot copy at XDP, so the copy is
+ * zeroed there.
+ */
 static __always_inline __u32 frame_copy(hook_context *context, __u8 *copy)
 {
 	__u32 length = hook_length(context);
@@ -85,7 +89,10 @@ static __always_inline bool trace_identify(struct scratch *scratch, bool egress)
 	return !egress && (trace_find_flow(scratch, DIRECTION_FORWARD) || trace_find_listener(scratch));
 }
 
-/* Whether the connection is wanted. Until the packet is handled, one without a target may still get the wanted one. */
+/*
+ * Whether the connection matches the filter. Before the packet is handled, a connection without a target matches any
+ * target.
+ */
 __noinline bool trace_matches(bool is_handled)
 {
 	const struct trace_filter *filter = bpf_map_lookup_elem(&trace_filters, &(__u32){ 0 });
@@ -106,7 +113,10 @@ __noinline bool trace_matches(bool is_handled)
 		(!filter->target_port || filter->target_port == ends->target_port));
 }
 
-/* Whether a reason's counter has moved since the last call. So the untraced packets need not note their reasons anywhere. */
+/*
+ * Whether a reason's counter has changed since the last call. Reasons are sampled this way so that untraced packets pay
+ * nothing.
+ */
 __noinline bool trace_sample_reason(__u32 reason)
 {
 	const __u64 *counter = bpf_map_lookup_elem(&verdicts, &(__u32){ reason });
@@ -150,7 +160,7 @@ __noinline bool trace_unquote(hook_context *context, struct scratch *scratch)
 #endif
 }
 
-/* Ends a trace whose time is over, and returns whether it goes on. */
+/* Stops a trace that has timed out, and returns whether tracing is still on. */
 static __always_inline bool trace_goes_on(void)
 {
 	struct settings *settings = (struct settings *)settings_find();
@@ -160,7 +170,10 @@ static __always_inline bool trace_goes_on(void)
 	return settings && settings->trace_until;
 }
 
-/* Copies the packet as it has come, if it may be wanted. It uses the scratch memory, which the pipeline then fills anew. */
+/*
+ * Copies the incoming packet if it may match the filter. Overwrites the scratch memory, which the pipeline then fills
+ * again.
+ */
 __noinline bool trace_begin(hook_context *context, struct scratch *scratch, enum trace_hook hook)
 {
 	struct tracing *tracing = tracing_find();
@@ -178,7 +191,7 @@ __noinline bool trace_begin(hook_context *context, struct scratch *scratch, enum
 		return false;
 	tracing->trace.length_in = 0;
 	if (!budget_has_room(BUDGET_TRACE, TRACES_A_SECOND,
-			     settings)) /* It will only be counted, so it is not copied. */
+			     settings)) /* Over the limit: it is only counted, not copied. */
 		return tracing->is_active = true;
 	trace_sample_reasons();
 	tracing->trace.reason = REASON_NONE;
@@ -188,7 +201,7 @@ __noinline bool trace_begin(hook_context *context, struct scratch *scratch, enum
 	return tracing->is_active = true;
 }
 
-/* Hands the packet that trace_begin() has copied to the node, with what has become of it. */
+/* Sends the packet that trace_begin() has copied to the node, with its verdict and its final form. */
 __noinline int trace_end(hook_context *context, struct scratch *scratch, enum trace_verdict verdict)
 {
 	const struct settings *settings = settings_find();

@@ -49,7 +49,10 @@ static __always_inline bool was_just_confirmed(struct flow_entry *entry)
 	return flow_find(entry, entry->direction, CONFIRMED) >= 0;
 }
 
-/* Whether a reply's flow may still be on its way from an earlier data path. The kernel would answer the reply with an RST. */
+/*
+ * Whether a reply's flow may not have been migrated from an earlier data path yet. The kernel would answer the reply
+ * with an RST.
+ */
 static __always_inline bool may_await_upgrade(const struct packet *packet, const struct settings *settings)
 {
 	return is_expiry_paused(settings, jiffies()) && may_be_for_source(settings, &packet->key) &&

@@ -18,7 +18,7 @@
 
 #define LASTING_SECONDS 10
 
-/* Whether a flow must make room as early as forged ones. A TCP connection that has sent packets over some seconds need not. */
+/* Whether a flow is evicted as early as forged flows. A TCP connection that was active for several seconds is not. */
 static __always_inline bool may_be_forged(const struct flow *flow, const struct settings *settings)
 {
 	return flow->protocol == IPPROTO_UDP ||
@@ -60,7 +60,7 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 
 	if (flags_of(word) & FLOW_RESET)
 		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : timeout;
-	if (is_closed_unseen(flow, word)) /* these leave half of their share of the table to open ones */
+	if (is_closed_unseen(flow, word)) /* closed flows may use only half of the share for forgeable flows */
 		return expiry->datagrams >= settings->high_watermark / 3 ? settings->closing_timeout : timeout;
 	return state_of(word) == FLOW_CLOSING || retention < timeout || is_under_pressure(expiry, flow, settings) ?
 		       timeout :
@@ -76,7 +76,10 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
 	return seems_over && settings->closing_timeout < timeout ? settings->closing_timeout : timeout;
 }
 
-/* Whether a half-open flow is a handshake that got no further. Only with direct return are the target's packets expected elsewhere. */
+/*
+ * Whether a half-open flow is a stalled handshake. An unproven reply counts as progress, except with direct server
+ * return.
+ */
 static __always_inline bool has_failed(const struct flow *flow)
 {
 	return is_in(IN_HANDSHAKE, flow->state) && (!(flow->answered & ANSWERED_UNPROVEN) || flow->mode & MODE_DSR);
@@ -87,7 +90,9 @@ static __always_inline struct flow_entry *expiry_entry(void)
 	return bpf_map_lookup_elem(&expiry_scratch, &(__u32){ 0 });
 }
 
-/* Copies the half-open flow with this id if it has failed, because its record is gone when that is reported. */
+/*
+ * Copies the half-open flow with this id if it has failed, because its record is freed before the failure is reported.
+ */
 __noinline bool load_if_failed(__u32 id)
 {
 	const struct flow_bucket *bucket = bucket_of(id);
@@ -150,7 +155,7 @@ __noinline int flow_examine(__u32 id)
 	idle = elapsed(seen, now);
 	if (is_in(HALF_OPEN, state_of(word))) {
 		expiry->counting++;
-		/* With direct return no flow is proven, so all may be idle for long. A SYN alone may not. */
+		/* With direct server return no flow is proven, so all get the long timeout, except a lone SYN. */
 		if (has_timed_out(flow, settings, now) ||
 		    (flow->mode & MODE_DSR && state_of(word) == FLOW_SYN_SENT && idle > settings->syn_timeout))
 			half_open_expire(id, flow, word, seen);

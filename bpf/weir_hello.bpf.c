@@ -86,7 +86,7 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 	return tc_refuse(context, scratch);
 }
 
-/* The key that the requests of an entry's flow have, for which this packet is a reply. */
+/* Builds the key of the flow's requests from the entry that this reply belongs to. */
 static __always_inline void entry_request_key(struct flow_key *key, const struct flow_entry *entry,
 					      const struct packet *packet)
 {
@@ -214,7 +214,7 @@ static __always_inline int hello_verdict(hook_context *context, struct scratch *
 	case BIND_REDIRECTED:
 		return TC_ACT_REDIRECT;
 	default:
-		return drop(binding->reason); /* also what is consumed: TCX takes TC_ACT_STOLEN for "go on" */
+		return drop(binding->reason); /* also consumed packets: TCX treats TC_ACT_STOLEN as "continue" */
 	}
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Counts the frames that XDP redirected and the outgoing card did not accept. The kernel drops them after the program has returned,
- * and reports that only to tracepoints. If a card refuses all frames, TC sends to it from then on.
+ * Counts the frames that XDP redirected and the outgoing NIC did not accept. The kernel drops them after the program has returned,
+ * and reports that only to tracepoints. If a NIC refuses all frames, TC sends to it from then on.
  */
 #include <linux/bpf.h>
 #include <asm-generic/errno.h>

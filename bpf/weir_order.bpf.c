@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * Carries out the node's orders about single flows: it stores the flows of peers as shadows, ends flows for an operator, and adopts those
- * of an earlier data path. One thread of the node runs this program. Meanwhile, packets on other CPUs may confirm or promote a flow.
+ * Executes the node's commands for single flows: it stores the flows of peers as shadows, ends flows for an operator,
+ * and adopts the flows of an earlier data path. One thread of the node runs this program. Meanwhile, packets on other
+ * CPUs may confirm or promote a flow.
  */
 #include "order/entry.h"
 #include "order/ownership.h"
@@ -55,7 +56,10 @@ static __always_inline enum order_result order_dispatch(struct flow_order *order
 	}
 }
 
-/* Returns false at the end of the orders. This is a global function, so that the verifier checks it once and not for each order. */
+/*
+ * Executes one command, and returns false at the end of the list. A global function, so that the verifier checks it
+ * only once.
+ */
 __noinline bool order_run(__u32 index)
 {
 	struct flow_order *order = bpf_map_lookup_elem(&flow_orders, &(__u32){ index });
@@ -73,8 +77,8 @@ __noinline bool order_run(__u32 index)
 }
 
 /*
- * Loads the cache lines that an order will need, and returns false at the end of the orders. Nothing here waits for the loads, so the
- * cache misses of several orders overlap.
+ * Loads the cache lines that a command will need, and returns false at the end of the list. Nothing here waits for the
+ * loads, so the cache misses of several commands overlap.
  */
 __noinline bool order_prefetch(__u32 index)
 {

@@ -19,7 +19,7 @@
 /* PACKET_OTHERHOST of linux/if_packet.h, which would drag in the C library. */
 #define PACKET_TO_OTHER_HOST 3
 
-/* The kernel knows one MAC of an interface. There may be more, as with VRRP. */
+/* The kernel checks only an interface's primary MAC, but there may be more, as with VRRP. */
 static __always_inline bool is_for_other_host(hook_context *context)
 {
 	const void *frame;
@@ -156,7 +156,7 @@ int weir_ingress(struct __sk_buff *context)
 {
 	struct scratch *scratch = scratch_find();
 
-	/* What deliver_locally() has sent to the loopback interface is translated already. */
+	/* Packets that deliver_locally() has sent to the loopback interface are already translated. */
 	if (!scratch || (context->ifindex == LOOPBACK_INTERFACE && is_sent(context)))
 		return TC_ACT_UNSPEC;
 	if (is_tracing())
@@ -188,7 +188,7 @@ int weir_egress(struct __sk_buff *context)
 	return traced(context, scratch, balance(context, scratch, true));
 }
 
-/* The node runs this with an empty frame, after it has written its question. */
+/* The node runs this with an empty frame, after it has written a struct question. */
 SEC("tc")
 int weir_explain(struct __sk_buff *context)
 {

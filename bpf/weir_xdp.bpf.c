@@ -7,7 +7,7 @@
 #include "hook/xdp.h"
 #include "trace.h"
 
-/* A bond drops what arrives at a member that is not in use. */
+/* A bond drops frames that arrive at a standby member. */
 static __always_inline bool is_standby(__u32 interface, const struct settings *settings)
 {
 	return is_special_in(settings, interface) && interface_has(interface, LINK_STANDBY);
@@ -40,7 +40,7 @@ static __always_inline int xdp_main(struct xdp_md *context, bool may_be_partial)
 	scratch = scratch_find();
 	if (!scratch)
 		return XDP_PASS;
-	if (verdict == FAST_TRACE) { /* a traced packet takes the same way as any other */
+	if (verdict == FAST_TRACE) { /* a traced packet takes the same path as any other */
 		is_traced = trace_begin(context, scratch, TRACE_XDP);
 		verdict = try_fast_path(context, may_be_partial, true);
 	}
@@ -52,7 +52,7 @@ static __always_inline int xdp_main(struct xdp_md *context, bool may_be_partial)
 		verdict = forward_ack(context, &scratch->entry);
 	if (verdict == SLOW_PATH)
 		verdict = balance(context, scratch, false);
-	if (is_traced && verdict != XDP_PASS) /* TC traces what is passed to it */
+	if (is_traced && verdict != XDP_PASS) /* passed packets are traced at TC */
 		trace_end(context, scratch, verdict == XDP_DROP ? TRACE_DROPPED : TRACE_SENT);
 	return verdict;
 }
@@ -65,8 +65,8 @@ int weir_xdp(struct xdp_md *context)
 }
 
 /*
- * For packets from this host or from another guest on the same machine, and for merged ones. Their checksum may be partial, because the
- * sender left it to a card that they never reach. XDP is not told so, but TC is.
+ * For packets from this host or from another guest on the same machine, and for merged packets. Their checksum may be
+ * partial, because the sender offloaded it to a NIC that they never reach. Only TC can tell that, not XDP.
  */
 SEC("xdp.frags")
 int weir_xdp_local(struct xdp_md *context)

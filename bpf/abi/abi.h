@@ -9,9 +9,9 @@
  * - A field has one meaning. Where two share their bytes, an anonymous union names both.
  * - Fields in network order have the type __be16 or __be32. The node swaps the bytes of these and of no others.
  * - An address is four words. IPv4 uses the first, and the others are zero.
- * - A time is the low 32 bits of jiffies. A difference of two is right up to 24 days at 1000 Hz, and all timeouts are shorter.
+ * - A time is the low 32 bits of jiffies. The difference of two times is valid up to 24 days at 1000 Hz, and all timeouts are shorter.
  * - The numbers of states, directions and flags never change, because flows are copied from one version to the next.
- * - Comments stand in columns, so the formatter is switched off in the parts.
+ * - Comments are aligned in columns, so the formatter is disabled in the included headers.
  */
 #ifndef WEIR_ABI_ABI_H
 #define WEIR_ABI_ABI_H

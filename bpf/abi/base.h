@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* What every part of abi.h needs. */
+/* Definitions that all headers of abi.h need. */
 #ifndef WEIR_ABI_BASE_H
 #define WEIR_ABI_BASE_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* What the data path tells an operator: failed connections, traced packets, and answers to questions. abi.h has the rules. */
+/* The structs for diagnosis: failed connections, traced packets, and "weir explain". abi.h has the rules. */
 #ifndef WEIR_ABI_DIAGNOSIS_H
 #define WEIR_ABI_DIAGNOSIS_H
 
@@ -11,7 +11,7 @@
 
 #define NO_PROXY 0xffffffffu
 
-/* Who a connection is between, as far as that is known. */
+/* The client, VIP and target of a connection, as far as they are known. */
 struct flow_ends {
 	__be32 client[4];
 	__be32 vip[4];
@@ -22,12 +22,12 @@ struct flow_ends {
 	__u8 protocol;
 	__u8 family;
 	__u32 proxy;	    /* NO_PROXY: there is no listener */
-	__u16 index;	    /* of the target; 0: it has none */
+	__u16 index;	    /* the target's index; 0: no target */
 	__u16 target_family;
 };
 WEIR_ASSERT_SIZE(struct flow_ends, 64);
 
-/* Why a connection did not come about. */
+/* Why a connection failed. */
 enum failure_kind {
 	FAILURE_REFUSED = 0,	/* the target sent an RST or "unreachable" */
 	FAILURE_UNANSWERED = 1, /* no SYN-ACK passed; with MODE_DSR, no ACK of the client */
@@ -50,31 +50,34 @@ struct failure {
 	struct flow_ends ends;
 	__u64 time; /* in nanoseconds of the monotonic clock */
 	__u32 kind;
-	__u32 reason; /* an enum reason that says more, or REASON_NONE */
+	__u32 reason; /* a more specific enum reason, or REASON_NONE */
 };
 WEIR_ASSERT_SIZE(struct failure, 80);
 
-/* A failure that was counted lately, so that the client's retransmissions are not counted too. */
+/* A recently counted failure, so that the client's retransmissions are not counted again. */
 struct failure_mark {
 	__u32 hash;
 	__u32 seen;
 };
 WEIR_ASSERT_SIZE(struct failure_mark, 8);
 
-/* How many records were written in one second. Once that is enough, CPUs only read this, so a flood moves no cache line. */
+/* Limits the records written per second. At the limit CPUs only read this, so a flood causes no cache line bouncing. */
 struct budget {
 	__u32 second;
 	__u32 used;
 };
 WEIR_ASSERT_SIZE(struct budget, 8);
 
-/* The indices of budgets and of what they have left out. Each enum failure_kind has its own, so a flood hides no other kind. */
+/*
+ * Indices in the maps "budgets" and "omitted". Each enum failure_kind has its own, so a flood of one kind hides no
+ * other.
+ */
 enum budget_number {
 	BUDGET_TRACE = FAILURE_KINDS,
 	BUDGETS,
 };
 
-/* The packets that are traced. A part that is 0 or NO_PROXY takes all. */
+/* Selects the packets to trace. A field that is 0 or NO_PROXY matches all packets. */
 struct trace_filter {
 	__be32 client[4];
 	__be32 mask[4];
@@ -105,7 +108,7 @@ struct trace {
 	struct flow_ends ends;
 	__u64 time;
 	__u32 interface;
-	__u32 length_in; /* of the whole frame, of which this has the beginning */
+	__u32 length_in; /* of the whole frame; "in" holds only its first bytes */
 	__u32 length_out;
 	__u8 hook;	 /* enum trace_hook */
 	__u8 verdict;	 /* enum trace_verdict */
@@ -131,21 +134,24 @@ enum choice_by {
 	BY_STORED = 2,
 	BY_TURN = 3,
 	BY_LOAD = 4,
-	BY_RECORD = 5, /* that of the last connection from the same port */
+	BY_RECORD = 5, /* the target of the previous connection from the same port */
 };
 
-/* What would happen to a connection. The node writes the client, the VIP and the next three fields, and weir_explain the rest. */
+/*
+ * The input and output of "weir explain". The node writes the client, the VIP and the next three fields, and
+ * weir_explain the rest.
+ */
 struct question {
 	struct flow_ends ends;
 	struct sni_key name;
 	struct sni_key wildcard;
-	__u32 interface;   /* by which it arrives */
+	__u32 interface;   /* the incoming interface */
 	__u16 reason;	   /* an enum reason: why it is refused, or how it leaves */
-	__u16 is_over;	   /* its record is only remembered, and the answer is for the next connection */
+	__u16 is_over;	   /* the existing record is of an ended connection, so the result is for the next one */
 	__u32 group_offset; /* this and the next: the Maglev table of its group */
 	__u32 group_size;
 	__u32 hop_interface;
-	__u32 age;	   /* this and the next three are of a record that it has already */
+	__u32 age;	   /* this and the next three describe an existing record */
 	__u32 idle;
 	__u8 state;
 	__u8 owner;

@@ -5,7 +5,7 @@
 
 #include "abi/maps.h"
 
-/* Writer: data path; the node removes those whose proxy or target is gone. */
+/* Writer: data path; the node removes the entries of removed proxies and targets. */
 struct {
 	__uint(type, BPF_MAP_TYPE_PERCPU_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);
@@ -14,7 +14,7 @@ struct {
 	__type(value, __u64);
 } failure_counts SEC(".maps");
 
-/* Writer of these six: data path. */
+/* Writer of the next six maps: data path. */
 #define FAILURE_MARKS 4096
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
@@ -54,7 +54,7 @@ struct {
 	__type(value, struct tracing);
 } tracings SEC(".maps");
 
-/* Writer: the timer of expiry, which runs once at a time, and whose stack has no room for an entry. */
+/* Scratch memory for the expiry timer, whose stack is too small for a flow entry. The timer never runs concurrently. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, 1);
@@ -70,7 +70,7 @@ struct {
 	__type(value, struct trace_filter);
 } trace_filters SEC(".maps");
 
-/* Writers: the node, then weir_explain. That has scratch memory of its own, because a packet may interrupt it. */
+/* Writers: the node, then weir_explain. That program has its own scratch memory, because a packet may interrupt it. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, 1);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The flow table: a flow's record, the buckets, and what is kept beside them. abi.h has the rules. */
+/* The flow table: records, buckets, and related per-flow data. abi.h has the rules. */
 #ifndef WEIR_ABI_FLOW_H
 #define WEIR_ABI_FLOW_H
 
@@ -41,7 +41,7 @@ enum flow_flag {
 	FLOW_REOPENING = 64,	    /* a new connection of the client's port has its own record, and is not proven yet */
 };
 
-/* The flags that say how far a TCP connection has closed. Peers get them with the flow, so their values are fixed. */
+/* The flags that record how far a TCP connection has closed. They are sent to peers, so their values are fixed. */
 #define FLOW_CLOSE_FLAGS (FLOW_FIN_CLIENT | FLOW_FIN_TARGET | FLOW_RESET | FLOW_CLOSED_BY_TARGET)
 
 /* How a flow is forwarded, see mode/mode.h. A flow keeps the mode that it began with. */
@@ -69,7 +69,7 @@ struct flow_key {
 };
 WEIR_ASSERT_SIZE(struct flow_key, 40);
 
-/* How a packet is wrapped for its target in MODE_DSR, see packet/tunnel.h. All zeros: it is not. */
+/* How a packet is encapsulated for its target in MODE_DSR, see packet/tunnel.h. All zeros: no tunnel. */
 struct tunnel {
 	__u16 port;  /* of GUE, in host order; 0: IP in IP */
 	__u8 family; /* of the outer header, and so of the target */
@@ -78,8 +78,9 @@ struct tunnel {
 WEIR_ASSERT_SIZE(struct tunnel, 4);
 
 /*
- * The record of a flow, for both directions. It fills one cache line. An IPv6 address is here as the XOR of its four words;
- * if the flow has one, the next line has the whole addresses. The first eight bytes are read and changed as one word, see flow/word.h.
+ * The record of a flow, for both directions. It fills one cache line. An IPv6 address is stored here as the XOR of its
+ * four words, and in full in the next cache line. The first eight bytes are read and changed as one word, see
+ * flow/word.h.
  */
 struct flow {
 	__be32 client;
@@ -100,7 +101,7 @@ struct flow {
 		__u32 fin_acknowledgment; /* TCP with FLOW_FIN_CLIENT: the number that acknowledges that FIN */
 		__u32 sequence_offset; /* MODE_SPLICED, see mode/splice.h */
 		__u32 target_checked;  /* UDP: when it was last checked that the target still serves */
-		__u32 udp_timeout;     /* half-open UDP: that of its proxy; 0: that of the settings */
+		__u32 udp_timeout;     /* half-open UDP: the proxy's timeout; 0: the global one */
 		__u32 retries;	       /* FLOW_SYN_SENT, unless MODE_DSR: see flow/retry.h */
 	};
 	__u8 proxy[3];	  /* low byte first */
@@ -109,7 +110,7 @@ struct flow {
 		__u8 probes; /* confirmed or deleted: the bits below for endpoint probes, see flow/probe.h; half open: 0 */
 	};
 	union {
-		__u64 client_hop;     /* names the next hop to the client in client_hops, see output/next_hop.h */
+		__u64 client_hop;     /* the key of the next hop to the client in client_hops, see output/next_hop.h */
 		struct tunnel tunnel; /* MODE_DSR */
 	};
 	union {
@@ -117,7 +118,7 @@ struct flow {
 		__u32 syn_time;	     /* FLOW_SYN_SENT: when the SYN passed, in microseconds; 0: not measured */
 		__u32 handshake;     /* FLOW_SYN_RECEIVED: microseconds from the SYN to the SYN-ACK; 0: not measured */
 	};
-	__be16 source_port; /* MODE_FULL_NAT: what the target sees in place of client_port; else 0 */
+	__be16 source_port; /* MODE_FULL_NAT: the translated client_port; else 0 */
 	__u8 source;	    /* MODE_FULL_NAT: the index in the map sources, or SOURCE_VIP; MODE_DSR: see mode/dsr.h; else 0 */
 	__u8 mode;	    /* enum flow_mode */
 	__u16 hop_checked;  /* when client_hop was looked up, in units of 32 jiffies */
@@ -131,7 +132,7 @@ WEIR_ASSERT_SIZE(struct flow, 64);
 #define ANSWERED_DIRECT 2   /* a target's packet belonged to a direct connection with the client's port */
 #define ANSWERED_RESET 4    /* the client has reset an earlier connection of the source port, see mode/full_nat.h */
 #define ANSWERED_HEADER 8   /* the handshake is complete, and the PROXY header was sent */
-#define ANSWERED_REFUSED 16 /* the target has refused the SYN, whose next copy goes to another one */
+#define ANSWERED_REFUSED 16 /* the target has refused the SYN, so its retransmission goes to another target */
 #define ANSWERED_DELIVERED 32 /* the target has acknowledged the PROXY header of a spliced flow, but not yet the buffered bytes */
 
 /* Bits of flow.probes. */
@@ -151,14 +152,14 @@ WEIR_ASSERT_SIZE(struct flow_addresses, 64);
 #define FLOW_WAYS 30
 
 /*
- * The table is set-associative: a bucket has 30 ways, each for one record. A flow with an IPv6 address takes an even way and
- * the next one. The tags stand in front of the records, nearly always in the same page, which saves a TLB miss.
+ * The table is set-associative: a bucket has 30 ways, each for one record. A flow with an IPv6 address takes an even
+ * way and the next one. The tags precede the records, nearly always in the same page, which saves a TLB miss.
  */
 struct flow_bucket {
 	__u16 tag[FLOW_WAYS];	    /* bits of the hash of the client's address and port; 0: the way is free */
 	__u16 lru_clock;	    /* the highest lru_stamp so far */
-	__u8 inserts;		    /* counts the records that were put here */
-	__u8 overflowed;	    /* not 0: some flows found no way here, and are in the next bucket */
+	__u8 inserts;		    /* counts insertions */
+	__u8 overflowed;	    /* not 0: some flows did not fit here, and are in the next bucket */
 	__u16 lru_stamp[FLOW_WAYS]; /* the lowest is evicted first, see flow/eviction.h */
 	struct bpf_spin_lock lock;
 	struct flow flows[FLOW_WAYS];
@@ -173,7 +174,7 @@ struct flow_totals {
 };
 WEIR_ASSERT_SIZE(struct flow_totals, 32);
 
-/* A TCP connection that a client has with a target itself, see flow/direct.h. */
+/* A TCP connection from a client to a target's own address, see flow/direct.h. */
 struct direct_connection {
 	__u32 seen;
 	__u32 syn_acknowledgment; /* the number that acknowledges the client's SYN */
@@ -181,7 +182,7 @@ struct direct_connection {
 };
 WEIR_ASSERT_SIZE(struct direct_connection, 12);
 
-/* A health check's connection, by its own port and the target's, see output/check.h. */
+/* Identifies a health check's connection by its local port and the target's port, see output/check.h. */
 struct check_key {
 	__be16 own_port;
 	__be16 port;
@@ -197,7 +198,7 @@ struct check {
 	/* The data path writes the rest. */
 	__be32 source[4]; /* of the socket */
 	__be32 sequence;  /* of its SYN */
-	__u16 has_begun;  /* that SYN has passed */
+	__u16 has_begun;  /* the SYN has been sent */
 	__u16 has_ended;  /* another connection uses the port */
 };
 WEIR_ASSERT_SIZE(struct check, 80);

@@ -21,19 +21,19 @@ struct sni_key {
 WEIR_ASSERT_SIZE(struct sni_key, 264);
 
 /*
- * What a connection's first bytes led to. From UNKNOWN_NAME to INCOMPLETE, it goes to the source routes and the default target. With
- * SERVICE_REJECT_UNNAMED it is reset instead, from UNREADABLE on.
+ * The result of reading a connection's first bytes. From UNKNOWN_NAME to INCOMPLETE, the connection goes to the source
+ * routes and the default target. With SERVICE_REJECT_UNNAMED, UNREADABLE to INCOMPLETE reset it instead.
  */
 enum hello_outcome {
-	HELLO_ROUTED = 0,	/* a route has its name */
-	HELLO_UNKNOWN_NAME = 1, /* no route has its name */
+	HELLO_ROUTED = 0,	/* a route matches its name */
+	HELLO_UNKNOWN_NAME = 1, /* no route matches its name */
 	HELLO_NO_NAME = 2,
 	HELLO_UNREADABLE = 3,	/* its lengths contradict each other, or its name is beyond HELLO_ROOM */
 	HELLO_NOT_TLS = 4,
 	HELLO_SILENT = 5,	/* no byte came in time, or before the client's FIN */
 	HELLO_INCOMPLETE = 6,	/* some bytes came, but not the name */
 	HELLO_ABANDONED = 7,	/* the client reset the connection while it was read */
-	HELLO_EVICTED = 8,	/* a later connection took its place while it was read */
+	HELLO_EVICTED = 8,	/* a later connection evicted it while it was being read */
 	HELLO_OUTCOMES = 9,
 };
 
@@ -43,10 +43,10 @@ struct hello_counts {
 };
 WEIR_ASSERT_SIZE(struct hello_counts, 72);
 
-/* One element. The node writes the first two, the data path the rest, see sni/tick.h. */
+/* The only element of its map. The node writes the first two fields, the data path the rest, see sni/tick.h. */
 struct hello_state {
 	__u64 key[2];	 /* the secret of cookies */
-	__u32 interface; /* where the tick is sent to; 0: there is none */
+	__u32 interface; /* the interface that the tick is sent to; 0: none */
 	__u32 ticked;	 /* when it last ran */
 	__u32 cursor;	 /* the next set */
 	__u32 pad;
@@ -55,11 +55,11 @@ WEIR_ASSERT_SIZE(struct hello_state, 32);
 
 #define ARRIVAL_TAGS 3
 
-/* How a client's packets arrive. */
+/* The addresses, interface, VLAN tags and MACs that a client's packets arrive with. */
 struct arrival {
 	struct flow_key key;
 	__u32 interface;
-	__u32 tags[ARRIVAL_TAGS]; /* as they stand in a frame, the outermost first; 0: none */
+	__u32 tags[ARRIVAL_TAGS]; /* in wire format, the outermost first; 0: none */
 	__u8 macs[12];
 	__u8 family;
 	__u8 pad[3];
@@ -122,7 +122,7 @@ struct hello {
 	__u32 timeout; /* jiffies for which the client may be silent */
 	__u32 since;   /* when its stage began */
 	__u32 due;     /* when its timer expires */
-	__u32 woken;   /* when the tick last injected a segment for that */
+	__u32 woken;   /* when the tick last injected a segment for the timer */
 	__u16 window;  /* the client's latest */
 	__u16 client_mss;
 	__u16 replay_mss;
@@ -131,7 +131,7 @@ struct hello {
 	__u16 earlier_target;  /* the target + 1 of the flow that had the same addresses and ports */
 	__u8 way;
 	__u8 stage;
-	__u8 outcome;  /* enum hello_outcome, as far as reading tells */
+	__u8 outcome;  /* enum hello_outcome of the reader, before the route lookup */
 	__u8 tries;    /* transmissions in this stage */
 	__u8 wakeups;  /* by the tick, since the timer was set */
 	__u8 closed;   /* enum flow_flag: the FINs that have passed before the flow was confirmed */
@@ -156,7 +156,7 @@ struct hello_set {
 };
 WEIR_ASSERT_SIZE(struct hello_set, 1128);
 
-/* What a proxy has learnt from its targets' SYN-ACKs, see sni/offer.h. */
+/* The TCP options that a proxy has learned from its targets' SYN-ACKs, see sni/offer.h. */
 struct target_options {
 	__u32 mss;	   /* the smallest; 0: no target has asked for less than was offered */
 	__u32 mss_seen;	   /* when a target last asked for it */
@@ -166,7 +166,7 @@ struct target_options {
 };
 WEIR_ASSERT_SIZE(struct target_options, 20);
 
-/* Per CPU, beside struct scratch: what the steps of bind() hand to each other. */
+/* Per-CPU scratch memory that the steps of bind() share, in addition to struct scratch. */
 struct hello_scratch {
 	struct sni_key name;
 	struct arrival arrival;
@@ -180,9 +180,9 @@ struct hello_scratch {
 	__u32 timeout;	    /* :hello-timeout-ms in jiffies */
 	__u32 transport;    /* the offset of the TCP header in the packet that has arrived */
 	__u32 reason;	    /* enum reason, for BIND_ANSWER and BIND_DROP */
-	__u8 is_locked;	    /* the hello's set */
+	__u8 is_locked;	    /* the hello's set is locked */
 	__u8 made_syn;	    /* the packet has become the SYN to the target */
-	__u8 has_route;	    /* that SYN follows "route" */
+	__u8 has_route;	    /* the route of that SYN is in the field "route" */
 	__u8 reports_mss;   /* BIND_REPORT_MSS follows the replay */
 };
 WEIR_ASSERT_SIZE(struct hello_scratch, 424);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The maps of weir_hello alone. They are created with the first SNI route, so that other hosts save their 80 MB.
- * Writer: data path.
+ * The maps that only weir_hello uses. They take 80 MB, so they are created with the first SNI route. Writer: data path.
  */
 #ifndef WEIR_ABI_HELLO_MAPS_H
 #define WEIR_ABI_HELLO_MAPS_H
@@ -33,7 +32,10 @@ struct {
 	__type(value, __u64);
 } route_marks SEC(".maps");
 
-/* By proxy * 2 + (IPv6 ? 1 : 0), modulo the size. Two proxies that share an element offer what the targets of both take. */
+/*
+ * By proxy * 2 + (IPv6 ? 1 : 0), modulo the size. Proxies that share an element offer only options that all their
+ * targets accept.
+ */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, WEIR_GROUPS);

@@ -16,8 +16,8 @@
 #define WEIR_GROUPS 32768
 
 /*
- * The flow table, see flow/table.h. Writer: data path; the node changes it through orders. Nobody maps it into memory, but
- * BPF_F_MMAPABLE aligns it to a page, so that no record straddles two cache lines.
+ * The flow table, see flow/table.h. Writer: data path; the node changes it through commands. It is never memory-mapped,
+ * but BPF_F_MMAPABLE aligns it to a page, so that no record straddles two cache lines.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
@@ -28,8 +28,8 @@ struct {
 } flows SEC(".maps");
 
 /*
- * Holds the index of source ports, see flow/port_index.h. The node creates it for the first listener that translates the source, so
- * other nodes have no memory for it. Writer: the node; of the index: data path.
+ * Holds the index of source ports, see flow/port_index.h. The node creates the index for the first listener with source
+ * NAT, so other nodes spend no memory on it. Writer: the node; the data path writes the index itself.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY_OF_MAPS);
@@ -46,7 +46,7 @@ struct {
 		});
 } port_index SEC(".maps");
 
-/* The source addresses that flows, listeners and targets name by their index. Writer: the node. */
+/* The source addresses, which flows, listeners and targets refer to by index. Writer: the node. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, SOURCE_VIP + 1);
@@ -54,7 +54,7 @@ struct {
 	__type(value, struct own_address);
 } sources SEC(".maps");
 
-/* With SETTINGS_TOTALS, by a flow's id. Writer: data path. */
+/* The packets and bytes of each flow, by flow id. Used with SETTINGS_TOTALS. Writer: data path. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);
@@ -79,7 +79,7 @@ struct {
 	__type(value, struct direct_connection);
 } direct_connections SEC(".maps");
 
-/* The health checks that take the way of MODE_DSR. Writers: the node, then the data path. */
+/* The connections of health checks for MODE_DSR. Writers: the node, then the data path. */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
 	__uint(max_entries, 4096);
@@ -119,7 +119,7 @@ struct {
 	__type(value, struct hello_state);
 } hello_state SEC(".maps");
 
-/* Writer of this map and the following ones, up to the counters: the engine's thread. */
+/* Listeners for single ports. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);
@@ -223,7 +223,7 @@ struct {
 	__type(value, __u32);
 } retiring_links SEC(".maps");
 
-/* :allow and :deny of all proxies. While a list is replaced, it is here twice. */
+/* :allow and :deny of all proxies. While a list is being replaced, both versions are here. */
 struct {
 	__uint(type, BPF_MAP_TYPE_LPM_TRIE);
 	__uint(map_flags, BPF_F_NO_PREALLOC);
@@ -232,7 +232,7 @@ struct {
 	__type(value, __u32);
 } access_lists SEC(".maps");
 
-/* By the number of a proxy that has any. */
+/* By proxy number. Proxies without such options have no element. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);
@@ -354,7 +354,7 @@ struct {
 	__type(value, struct connection_counts);
 } zero_counts SEC(".maps");
 
-/* By proxy. Writer: data path; the node removes those whose proxy has gone. */
+/* By proxy. Writer: data path; the node removes the elements of removed proxies. */
 struct {
 	__uint(type, BPF_MAP_TYPE_PERCPU_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);
@@ -363,7 +363,7 @@ struct {
 	__type(value, struct hello_counts);
 } hello_counts SEC(".maps");
 
-/* By target. Writer: data path; of the limits: the node. */
+/* By target. Writers: the data path for the counts, the node for the limits. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(map_flags, BPF_F_MMAPABLE);
@@ -381,7 +381,7 @@ struct {
 	__type(value, __u64);
 } turns SEC(".maps");
 
-/* Writers: data path; the node adds what peers tell, and removes what has expired. */
+/* Writers: data path; the node adds the entries of peers, and removes expired entries. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);
@@ -439,7 +439,10 @@ struct {
 	__type(value, struct shadow_owner);
 } shadow_owners SEC(".maps");
 
-/* The orders for the next run of weir_order. They are few, so that a run does not hold up packets for long. Writer: the node. */
+/*
+ * The commands for the next run of weir_order. The map is small, so that a run delays packets only briefly. Writer: the
+ * node.
+ */
 #define FLOW_ORDERS 128
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
@@ -506,7 +509,7 @@ static __always_inline struct expiry *expiry_find(void)
 	return bpf_map_lookup_elem(&expiry_state, &zero);
 }
 
-/* NULL if the proxy has none. */
+/* Returns NULL if the proxy has no options. */
 static __always_inline const struct proxy_options *options_of(__u32 proxy, const struct settings *settings)
 {
 	return settings->proxy_options ? bpf_map_lookup_elem(&proxy_options, &proxy) : NULL;

@@ -12,7 +12,7 @@ enum link_flag {
 	LINK_REDIRECT = 1, /* accepts frames that XDP redirects */
 	LINK_SCATTERED = 2, /* also accepts frames in several buffers */
 	LINK_STACKED = 4, /* receives its packets through other interfaces: a VLAN device, a bridge or a bond */
-	LINK_UNTAGS = 8, /* its card strips VLAN tags before XDP runs, and it or its bond has VLAN devices */
+	LINK_UNTAGS = 8, /* its NIC strips VLAN tags before XDP runs, and it or its bond has VLAN devices */
 	LINK_OURS = 16, /* runs one of our XDP programs */
 	LINK_TRANSLATES = 32, /* weir_egress translates the replies that the stack sends through it */
 	LINK_STANDBY = 64, /* an inactive member of a bond; flooded frames also arrive at the active one */
@@ -28,7 +28,7 @@ WEIR_ASSERT_SIZE(struct link, 8);
 /* An interface that has lost its listeners, and stays attached only for their connections. */
 struct retiring_link {
 	__u32 interface;
-	__u32 proxy; /* 0 in the entry that the data path looks up. Other entries name the proxies that listened here, for use after a restart */
+	__u32 proxy; /* 0 in the entry that the data path looks up; other entries record the former proxies, for a restart */
 };
 WEIR_ASSERT_SIZE(struct retiring_link, 8);
 
@@ -85,12 +85,12 @@ struct settings {
 	__u32 syn_timeout;
 	__u32 closing_timeout;
 	__u32 max_flows;	  /* the limit for this node's flows, and separately for shadows */
-	__u32 high_watermark;	  /* with this many flows, UDP is not confirmed; with this many of TCP, a client's RST is trusted */
+	__u32 high_watermark;	  /* from this many flows on, UDP is not confirmed; from this many TCP flows on, a client's RST is trusted */
 	__u32 trace_until;   /* packets are traced until then, see trace.h; 0: none are */
 	__u32 replicates;    /* not 0: this node sends its flows to peers, which need EVENT_CLOSE_FLAGS */
 	__u32 no_vips[4]; /* bit n: no listener and no source has or had an address whose bytes XOR to n modulo 128 */
 	__u32 source_rate; /* with SETTINGS_LIMIT_SOURCES: a client's new connections per second */
-	__u32 source_burst; /* how many of them may come at once */
+	__u32 source_burst; /* the bucket size of that limit */
 	__u32 target_rate; /* with SETTINGS_LIMIT_TARGETS: the same for a target */
 	__u32 target_burst;
 	__u32 expiry_paused_until;	  /* expiry pauses until then, while flows are copied to other maps; 0: no pause */
@@ -98,9 +98,9 @@ struct settings {
 	__u64 ranges;	  /* bit n: a listener's port range overlaps the ports 1024 n to 1024 n + 1023 */
 	__u64 hash_key[2]; /* with SETTINGS_KEYED: a secret, the same on all nodes of a cluster */
 	__u64 namespace;  /* the cookie of the node's network namespace */
-	__u32 ports_first; /* source ports are so many from this one on; 1024 follows 65535 */
+	__u32 ports_first; /* the first source port; the range wraps from 65535 to 1024 */
 	__u32 ports_count;
-	__u32 port_share;  /* this node gives out the ports that leave this remainder when divided by port_shares */
+	__u32 port_share;  /* this node uses the ports with port % port_shares == port_share */
 	__u32 port_shares;
 	__u32 route_interface; /* stands in for interfaces that do not forward, see output/next_hop.h; 0: there is none */
 	__u32 proxy_options;   /* not 0: the map of that name has elements */
@@ -112,7 +112,7 @@ WEIR_ASSERT_SIZE(struct settings, 296);
 
 /* The veth pair in which fragments wait for the first one of their datagram, see output/fragment_queue.h. */
 struct waiting_line {
-	__u32 interface; /* the end that they are sent to; 0: there is no queue */
+	__u32 interface; /* the end that fragments are sent to; 0: there is no queue */
 	__u32 fragments; /* how many packets are waiting, including segments that wait for a PROXY header; the node resets it when it creates the pair */
 	__u32 seen;	 /* when a fragment was last queued */
 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The owners of shadows, and the orders by which the node changes single flows. abi.h has the rules. */
+/* The owners of shadows, and the commands ("orders") with which the node changes single flows. abi.h has the rules. */
 #ifndef WEIR_ABI_ORDER_H
 #define WEIR_ABI_ORDER_H
 
@@ -10,14 +10,14 @@
 
 #define SHADOW_OWNERS 256
 
-/* Names the peer behind an owner's number, so that the node's next process knows it. It is written before the peer's first shadow. */
+/* The peer that an owner number stands for, kept across restarts. It is written before the peer's first shadow. */
 struct shadow_owner {
 	__u64 table;   /* the id that the peer reports for its flow table; 0: not known */
 	__u8 name[64]; /* padded with zeros; empty if the number is free */
 };
 WEIR_ASSERT_SIZE(struct shadow_owner, 72);
 
-/* The numbers of shadows, in all and by owner. They are exact at any time. */
+/* The number of shadows, in total and by owner. The counts are always exact. */
 struct shadow_state {
 	__s64 all;
 	__s64 owned[SHADOW_OWNERS];
@@ -27,7 +27,7 @@ struct shadow_state {
 WEIR_ASSERT_SIZE(struct shadow_state, 2064);
 
 enum order_work {
-	ORDER_NOTHING = 0, /* ends the list of orders */
+	ORDER_NOTHING = 0, /* ends the list of commands */
 	ORDER_PUT = 1,	   /* stores a peer's flow as a shadow */
 	ORDER_REMOVE = 2,  /* removes a shadow whose flow has ended */
 	ORDER_CLAIM = 3,   /* makes the shadow of a dead owner this node's own flow */
@@ -46,7 +46,7 @@ enum order_result {
 	ORDER_OUTDATED = 5, /* not stored, because another peer carries a later connection of the client's port */
 };
 
-/* An order about one flow, which weir_order carries out. */
+/* A command for one flow, which weir_order executes. */
 struct flow_order {
 	__be32 client[4];
 	__be32 vip[4];
@@ -67,18 +67,18 @@ struct flow_order {
 	__be16 source_port;
 	__u8 source;
 	__u8 mode;
-	/* The rest is for ORDER_ADOPT, unless it says otherwise. */
+	/* The remaining fields are for ORDER_ADOPT, unless noted otherwise. */
 	__u8 state;
-	__u8 flags;    /* as in struct flow; for other orders FLOW_CLOSE_FLAGS, and FLOW_DELETED with ORDER_REMOVE */
+	__u8 flags;    /* as in struct flow; for other commands FLOW_CLOSE_FLAGS, and FLOW_DELETED with ORDER_REMOVE */
 	__u8 answered;
 	__u8 pad;
 	__u32 index;   /* of its target */
 	union {
 		__u32 acknowledgment;  /* as in struct flow */
-		__u32 sequence_offset; /* if scales is not 0, in orders of any kind */
+		__u32 sequence_offset; /* if scales is not 0, in all commands */
 	};
 	__u32 first_sequence; /* of a half-open flow, see mode/proxy_protocol.h */
-	struct tunnel tunnel; /* as in struct flow, in orders of any kind */
+	struct tunnel tunnel; /* as in struct flow, in all commands */
 	__u64 packets[2]; /* as in struct flow_totals */
 	__u64 bytes[2];
 };

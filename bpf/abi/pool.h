@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* What the choice of a target needs beyond the hash: loads, lists of clients, persistence and retries. abi.h has the rules. */
+/*
+ * The structs for target selection other than by hash: loads, access lists, persistence and retries. abi.h has the
+ * rules.
+ */
 #ifndef WEIR_ABI_POOL_H
 #define WEIR_ABI_POOL_H
 
@@ -11,13 +14,13 @@
 struct load {
 	__s32 active;	  /* open connections, see is_open() in flow/state.h */
 	__u32 limit;	  /* :max-connections; 0: none. The node writes it */
-	__u32 second;	  /* of the last SYN */
+	__u32 second;	  /* the time of the last SYN, in seconds */
 	__s32 pending[2]; /* handshakes that began in that second and in the one before, and are not complete */
 	__u32 pad[11];
 };
 WEIR_ASSERT_SIZE(struct load, 64);
 
-/* A prefix of :allow or :deny. Its value is not 0 if it allows. */
+/* A prefix of :allow or :deny. The map's value is nonzero for :allow. */
 struct access_key {
 	__u32 prefix_length; /* ACCESS_BITS + the prefix's own */
 	__u32 list[2];	     /* as in struct service */
@@ -30,30 +33,30 @@ WEIR_ASSERT_SIZE(struct access_key, 32);
 
 /* The options of a proxy that also apply to flows, which know only their proxy's number. */
 struct proxy_options {
-	__u32 established_timeout_sec; /* this and the next: 0 for that of the settings */
+	__u32 established_timeout_sec; /* this and the next: 0 for the global timeout */
 	__u32 udp_timeout_sec;
-	__u32 persistence_group;       /* a hash of its name, and so the same on all nodes */
+	__u32 persistence_group;       /* a hash of the group's name, so it is equal on all nodes */
 	__u32 persistence_timeout_sec; /* 0: clients are not stored */
 	__u16 persistence_prefix[2];   /* of IPv4 and of IPv6 */
 };
 WEIR_ASSERT_SIZE(struct proxy_options, 20);
 
 struct persistence_key {
-	__be32 client[4]; /* without the bits behind the prefix */
+	__be32 client[4]; /* masked to the prefix length */
 	__u32 group;
 	__u16 family;
 	__u16 prefix;
 };
 WEIR_ASSERT_SIZE(struct persistence_key, 24);
 
-/* The server that a client is kept with, see select/persistence.h. */
+/* The server that a client is bound to, see select/persistence.h. */
 struct persistence {
 	__be32 address[4];
-	__be16 port;   /* of the client's latest target there */
+	__be16 port;   /* the port of the client's latest target on that server */
 	__u16 family;  /* 0: an operator has cleared the entry */
 	__u32 since;   /* when the client's latest connection began, or when it was cleared */
 	__u32 expires;
-	__u32 changed; /* on this node, which then tells its peers */
+	__u32 changed; /* the last change on this node, used for replication */
 };
 WEIR_ASSERT_SIZE(struct persistence, 32);
 
@@ -69,7 +72,7 @@ WEIR_ASSERT_SIZE(struct first_choice, 8);
 
 /* A client's SYN as it arrived, see flow/retry.h. With the usual options it fills one cache line. */
 struct saved_syn {
-	__u32 sum; /* of the rest and of the client's address */
+	__u32 sum; /* a checksum of the other fields and the client's address */
 	__u32 interface;
 	__u32 macs[3];
 	__u32 header[SYN_WORDS];

@@ -60,13 +60,13 @@ enum reason {
 	REASON_PROMOTED = 40,		/* forwarded: the first packet here of a flow that a peer carried */
 	REASON_OTHER_STATION = 41,	/* passed: the frame is for another host's MAC */
 	REASON_REPLY_BY_STACK = 42,	/* passed: a reply that only the stack can send; it is translated at egress */
-	REASON_REDIRECT_LOST = 43,	/* dropped by the kernel: XDP sent it to a card that did not take it, see weir_lost.bpf.c */
-	REASON_REJECTED = 44,		/* dropped: as NO_TARGET, NO_TARGET_OF_FAMILY or OWN_CLIENT, and the client was told */
+	REASON_REDIRECT_LOST = 43,	/* dropped by the kernel: XDP sent it to a NIC that did not take it, see weir_lost.bpf.c */
+	REASON_REJECTED = 44,		/* dropped: as NO_TARGET, NO_TARGET_OF_FAMILY or OWN_CLIENT, and the client got an RST or ICMP error */
 	REASON_FRAGMENT_EARLY = 45,	/* forwarded: a later fragment that came before its first one, and waited for it */
 	REASON_NO_ROOM = 46,		/* dropped: the buckets for this client's port have no flow that may be evicted */
 	REASON_HELLO_DROPPED = 47,	/* dropped: delayed binding cannot use it now; the sender will retransmit it */
-	REASON_CONNECTION_UNKNOWN = 48,	/* dropped: it has no flow, and its listener cannot pick one up; the client is told */
-	REASON_TARGET_SILENT = 49,	/* dropped: its hello was read, but no target has answered in time; the client is told */
+	REASON_CONNECTION_UNKNOWN = 48,	/* dropped: it has no flow, and its listener cannot pick one up; the client gets an RST */
+	REASON_TARGET_SILENT = 49,	/* dropped: its hello was read, but no target has answered in time; the client gets an RST */
 	REASON_SYN_ANSWERED = 50,	/* taken: a SYN to a listener with SNI routes */
 	REASON_HELLO_TAKEN = 51,	/* taken: any other packet of a connection that waits for its target */
 	REASON_HELLO_REJECTED = 52,	/* dropped: its hello could not be read, with :when-no-name :reject; the client gets an RST */
@@ -78,7 +78,7 @@ enum reason {
 	REASON_FLOW_PENDING = 58,	/* dropped: its flow may just be on its way from another CPU or an earlier data path */
 	REASON_SYN_CHALLENGED = 59,	/* dropped: a SYN during a flood that is asked to prove its address, or the RST that does so */
 	REASON_BEFORE_HANDSHAKE = 60,	/* dropped: a client's packet before the SYN-ACK, which could reach an earlier connection of its source port */
-	REASON_DENIED = 61,		/* dropped: :allow or :deny keeps its client out */
+	REASON_DENIED = 61,		/* dropped: :allow or :deny refuses its client */
 	REASON_TARGET_FULL = 62,	/* dropped: each target that it could go to has its :max-connections */
 	REASON_SYN_REFUSED = 63,	/* dropped: a target's refusal of a SYN that may go to another target */
 	REASON_RETRIED = 64,		/* forwarded: a SYN goes to another target, after a refusal or silence */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* What the pipeline knows about the packet in hand. It is kept in a per-CPU map, because the stack has only 512 bytes. */
+/* The pipeline's state for the current packet. It is kept in a per-CPU map, because the stack has only 512 bytes. */
 #ifndef WEIR_ABI_SCRATCH_H
 #define WEIR_ABI_SCRATCH_H
 
@@ -18,7 +18,7 @@ struct packet {
 	struct flow_key key;
 	__be32 identification; /* of a fragment */
 	__u32 bytes;	       /* of the IP packet, by its own header */
-	__u32 interface;       /* by which it arrived; at egress, by which it leaves */
+	__u32 interface;       /* the incoming interface; at egress, the outgoing one */
 	__u16 network;	       /* offset of the IP header */
 	__u16 transport;       /* offset of the transport header */
 	__u8 family;
@@ -31,11 +31,11 @@ struct packet {
 };
 WEIR_ASSERT_SIZE(struct packet, 64);
 
-/* Where the flows of a client's address and port belong. */
+/* The preferred position in the table for the flows of a client's address and port. */
 struct flow_home {
 	__u32 bucket;
 	__u16 tag;
-	__u16 way; /* the one that is tried first */
+	__u16 way; /* the way that is tried first */
 };
 WEIR_ASSERT_SIZE(struct flow_home, 8);
 
@@ -50,7 +50,7 @@ struct flow_entry {
 };
 WEIR_ASSERT_SIZE(struct flow_entry, 144);
 
-/* What becomes of the source or of the destination of a packet. A delta is a one's complement sum, see packet/checksum.h. */
+/* The rewrite of a packet's source or destination. A delta is a one's complement sum, see packet/checksum.h. */
 struct end_rewrite {
 	__be32 address[4];
 	__be16 port;
@@ -61,7 +61,7 @@ struct end_rewrite {
 };
 WEIR_ASSERT_SIZE(struct end_rewrite, 32);
 
-/* What becomes of a flow's packets in one direction. */
+/* The rewrite of a flow's packets in one direction. */
 struct rewrite {
 	struct end_rewrite source;
 	struct end_rewrite destination;
@@ -73,7 +73,7 @@ struct rewrite {
 	struct tunnel tunnel;
 	__u32 proxy;
 	__u32 direction;       /* enum direction */
-	__u32 header_shift;    /* the target counts the client's bytes from so much lower, see mode/proxy_protocol.h */
+	__u32 header_shift;    /* the PROXY header's length, by which sequence numbers are shifted, see mode/proxy_protocol.h */
 };
 WEIR_ASSERT_SIZE(struct rewrite, 112);
 
@@ -92,8 +92,8 @@ struct choice {
 	__u32 slot; /* relative to slice.offset */
 	__u32 group;
 	__u16 is_by_client; /* the client's address alone has chosen the slot */
-	__u16 has_turn;	    /* round robin has chosen it, see select/pool.h */
-	__u32 client;	    /* not 0: the client is new to stored persistence, and this names its struct first_choice */
+	__u16 has_turn;	    /* round robin has chosen the slot, see select/pool.h */
+	__u32 client;	    /* not 0: the client has no persistence entry yet, and this is the key of its struct first_choice */
 };
 WEIR_ASSERT_SIZE(struct choice, 24);
 

@@ -29,7 +29,7 @@ WEIR_ASSERT_SIZE(struct range_key, 28);
 enum service_flag {
 	SERVICE_ROUTES = 1,	/* has source routes */
 	SERVICE_PERSISTENT = 2, /* the client's address alone chooses the target */
-	SERVICE_PICK_UP = 4,	/* picks up connections that began elsewhere; set for listeners with a VIP */
+	SERVICE_PICK_UP = 4,	/* picks up connections that began elsewhere; see SERVICE_HAS_VIP */
 	SERVICE_SAME_PORT = 8,	/* has several ports; a target without a port gets the one that the client asked for */
 	SERVICE_REJECT = 16,	/* :when-no-target :reject */
 	SERVICE_SNI = 32,	/* TCP, and has SNI routes */
@@ -77,7 +77,10 @@ struct route {
 };
 WEIR_ASSERT_SIZE(struct route, 8);
 
-/* A Maglev table, as a slice of the map "slots". Group g has that for IPv4 at index 2 g, and that for IPv6 at 2 g + 1. */
+/*
+ * A Maglev table, as a slice of the map "slots". Group g has its IPv4 table at index 2 g, and its IPv6 table at 2 g +
+ * 1.
+ */
 struct group {
 	__u32 offset;
 	__u32 size; /* 0: no target of this family */

@@ -13,11 +13,11 @@ enum source_number {
 	SOURCE_VIP = 255, /* the flow's own VIP */
 };
 
-#define PORT_RESERVED 0xffffffffu /* in place of a flow's id, while its record is being inserted */
+#define PORT_RESERVED 0xffffffffu /* used as the flow id while the record is being inserted */
 
 /* A source port that a flow has or had. It is read and changed as one word, see flow/port_index.h. */
 struct port_slot {
-	__u32 flow;  /* its id */
+	__u32 flow;  /* the flow's id */
 	__be16 port; /* 0: the slot was never used */
 	__u16 rest;  /* high sequence bits and start of the target's TIME-WAIT, see mode/source_port.h; 0: none */
 };
@@ -49,7 +49,7 @@ struct port_offer {
 	__be16 port;
 	__u8 source;
 	__u8 cost;  /* enum port_cost */
-	__u32 idle; /* jiffies since the last packet of the flow that has it */
+	__u32 idle; /* jiffies since the last packet of the flow that holds the port */
 };
 WEIR_ASSERT_SIZE(struct port_offer, 8);
 

@@ -9,10 +9,10 @@
 
 /* hop.interface is the index of an interface. If one of these bits is set, only TC can send there. */
 #define HOP_BY_TC 0x40000000u	     /* the interface takes no XDP frames */
-#define HOP_NO_NEIGHBOUR 0x80000000u /* the MAC is not known: the kernel resolves it, and the next packet looks again */
+#define HOP_NO_NEIGHBOUR 0x80000000u /* the MAC is unknown: the kernel resolves it, and the next packet repeats the lookup */
 #define HOP_NUMBER 0x3fffffffu
 
-/* Values of hop.interface that are no interface. */
+/* Special values of hop.interface. */
 #define HOP_UNRESOLVED 0u     /* not looked up yet, or the lookup failed */
 #define HOP_LINK 0xfffffffeu  /* a link-local target, which is reached by the interface of its zone */
 #define HOP_STACK 0xffffffffu /* the kernel's stack must take the packet: the target is local, or the route has a tunnel */
@@ -37,7 +37,7 @@ WEIR_ASSERT_SIZE(struct client_hop, 32);
 
 struct target {
 	__be32 address[4];
-	__be16 port; /* 0: the one that the client asked for */
+	__be16 port; /* 0: keep the client's destination port */
 	__u8 family;
 	__u8 source;	    /* this host's address on the route to it, as an index in the map sources; 0: not known */
 	__u32 interface;    /* of a link-local target's zone, else 0 */
@@ -65,7 +65,7 @@ struct target_counters {
 	__u64 bytes[2];
 	struct hop hop;	  /* to the target; its flows share it, and it is looked up once a second */
 	__u32 hop_checked; /* when it was looked up */
-	__u32 hop_arrival; /* the interface by which the packet arrived for which it was looked up */
+	__u32 hop_arrival; /* the incoming interface of the packet that caused the lookup */
 	__u32 proxies[PROXY_SLOTS]; /* the first proxies with traffic to this target, see count_traffic(); 0: a free slot */
 	struct flow_totals proxy_traffic[PROXY_SLOTS]; /* the packets and bytes of each of these proxies */
 	__u64 connections;	  /* confirmed flows */

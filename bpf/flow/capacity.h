@@ -16,7 +16,7 @@ static __always_inline bool is_forgeable(const struct flow *flow)
 	return flow->protocol == IPPROTO_UDP || flow->mode & MODE_DSR;
 }
 
-/* Such flows get at most half of the table, and nothing above the high watermark. */
+/* Forgeable flows get at most half of the table, and nothing above the high watermark. */
 static __always_inline bool is_full_for_forgeable(const struct expiry *expiry, const struct settings *settings)
 {
 	return expiry &&

@@ -52,7 +52,7 @@ struct conflicts {
 	__u64 obsolete;
 };
 
-/* What the record in a way, with this first word, means for a flow that is about to be confirmed. */
+/* Returns how the record in a way, with this first word, conflicts with a flow that is about to be confirmed. */
 static __always_inline enum confirm_result conflict_with(const struct flow_bucket *bucket, __u64 way, __u64 word,
 							 const struct flow_entry *entry)
 {
@@ -91,7 +91,7 @@ __noinline int check_conflict(struct flow_entry *entry, __u32 id, struct conflic
 	return 0;
 }
 
-/* Adds the conflicts in one bucket, and returns whether that has overflowed into the next. */
+/* Adds the conflicts in one bucket, and returns whether the bucket has overflowed into the next. */
 __noinline bool check_bucket_conflicts(struct flow_entry *entry, __u32 index, struct conflicts *conflicts)
 {
 	const struct flow_bucket *bucket = bucket_find(index);
@@ -168,7 +168,7 @@ static __always_inline void entry_confirm(struct flow_entry *entry, __u64 word)
 	if (flow->state == FLOW_SHADOWED)
 		probe_inherited(flow);
 	else if (flow->protocol !=
-		 IPPROTO_UDP) /* or UDP would look newer than the client's later connections, see persistence.h */
+		 IPPROTO_UDP) /* a later time would override the client's newer connections, see persistence.h */
 		flow->created = flow->seen;
 	flow->state = state_of(word);
 	flow->flags = flags_of(word);

@@ -2,9 +2,9 @@
 /*
  * A direct connection bypasses the VIP: it goes through this host to a target's own address. It has nothing to do with direct server
  * return. If the client uses the same port for
- * a VIP, the target's packets look alike for both. So TC notes the clients' packets of direct connections as they pass.
+ * a VIP, the target's packets look alike for both. So TC records the clients' packets of direct connections as they pass.
  *
- * The notes decide two cases. A target that answers a SYN with a bare ACK still has a connection of that port, most often in TIME-WAIT.
+ * These records decide two cases. A target that answers a SYN with a bare ACK still has a connection of that port, most often in TIME-WAIT.
  * The client must see the ACK and reset it (RFC 9293 section 3.5.1), unless that would kill a direct connection. And a SYN-ACK that
  * answers a direct SYN must not be translated by a flow that is left over.
  */
@@ -44,7 +44,7 @@ static __always_inline void end_closed_flow(struct flow_entry *entry, const stru
 		flow_change(id, flow_word(&entry->flow), ON_END, 0);
 }
 
-/* Notes a TCP packet that passes untranslated, if it is for a target. */
+/* Records a direct connection, if this untranslated TCP packet is for a target. */
 __noinline int direct_note(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
@@ -76,7 +76,10 @@ __noinline int direct_note(hook_context *context, struct scratch *scratch)
 	return 0;
 }
 
-/* Whether a target's packet is for a socket of this host. Its own direct connections pass no ingress hook, so they have no note. */
+/*
+ * Whether a target's packet is for a socket of this host. This host's direct connections pass no ingress hook, so they
+ * are not recorded.
+ */
 static __always_inline bool is_for_own_socket(hook_context *context, const struct packet *packet, struct flow_key *copy)
 {
 	struct bpf_sock_tuple *tuple = (void *)copy; /* for IPv6 it has the same layout */
@@ -108,7 +111,7 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 
 	if (!settings || !tcp)
 		return false;
-	/* A SYN is answered without data. */
+	/* A reply to a SYN has no data, so a packet with data must be from another connection. */
 	if (!(packet->tcp_flags & TCP_SYN) && tcp_payload_length(packet, tcp))
 		return true;
 	key = packet->key;

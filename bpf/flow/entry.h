@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Makes the key of a lookup. A struct flow_entry is first that key, and then the copy of the record. */
+/* Builds lookup keys. A struct flow_entry first holds the key, and after the lookup a copy of the record. */
 #ifndef WEIR_FLOW_ENTRY_H
 #define WEIR_FLOW_ENTRY_H
 
@@ -39,7 +39,7 @@ static __always_inline void entry_scan_tags(struct flow_entry *entry)
 		entry->states = HALF_OPEN;
 }
 
-/* Begins an entry with its client. */
+/* Initializes an entry with its client. */
 static __always_inline void entry_set_client(struct flow_entry *entry, __u8 family, __u8 protocol,
 					     const __be32 *address, __be16 port)
 {
@@ -66,7 +66,7 @@ static __always_inline void entry_set_target(struct flow_entry *entry, const __b
 	entry->flow.port = port;
 }
 
-/* Assigns a flow to a target: to that target's port, or to the one that the client asked for if it has none. */
+/* Assigns a flow to a target. If the target has no port, the client's destination port is kept. */
 static __always_inline void entry_assign(struct flow_entry *entry, __u32 index, const struct target *target)
 {
 	entry_set_target(entry, target->address, target->port ? target->port : entry->flow.vip_port);

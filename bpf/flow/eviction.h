@@ -10,7 +10,7 @@
 
 /* Values of flow_bucket.lru_stamp, which is 0 for a free way. */
 #define LRU_MAX 0x7ffe
-#define LRU_GUEST 0x8000 /* a bit that puts guests behind all half-open flows */
+#define LRU_GUEST 0x8000 /* a bit that makes guests be evicted after all half-open flows */
 #define LRU_NEVER 0xffff
 
 /* Marks the record in a way as just used. Needs the bucket's lock. */
@@ -72,7 +72,10 @@ static __always_inline bool is_free(const struct flow_bucket *bucket, __u64 way,
 	return !(bucket->tag[way] | (family == FAMILY_V6 ? bucket->tag[pair_of(way) + 1] : 0));
 }
 
-/* The way for a new record: the home way or the second way, where the fast path looks first, or else the victim's. */
+/*
+ * Chooses the way for a new record: the home way or the second way, which the fast path tries first, or else the LRU
+ * victim.
+ */
 static __always_inline int bucket_choose_way(const struct flow_bucket *bucket, const struct flow_entry *entry)
 {
 	const __u8 family = record_family(&entry->flow);
@@ -84,7 +87,7 @@ static __always_inline int bucket_choose_way(const struct flow_bucket *bucket, c
 	return is_free(bucket, way, family) ? (int)way : lru_victim(bucket, family == FAMILY_V6);
 }
 
-/* A way for a new record. It is valid while the bucket's count of inserts is still this one. */
+/* A way for a new record. It is valid as long as the bucket's insert count is unchanged. */
 struct vacancy {
 	__u32 id;
 	__u32 inserts;
@@ -99,7 +102,7 @@ __noinline bool bucket_find_vacancy(struct flow_entry *entry, __u32 index, struc
 
 	if (!entry || !bucket || !vacancy)
 		return false;
-	inserts = READ_ONCE(bucket->inserts); /* before the ways, see bucket_put() */
+	inserts = READ_ONCE(bucket->inserts); /* must be read before the ways, see bucket_put() */
 	way = bucket_choose_way(load_after(inserts, bucket), entry);
 	if (way < 0) {
 		bucket->overflowed = 1;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Counts the connections that did not come about, and tells the node of a bounded number of them. Beyond that number a failure costs
- * two lookups, so a flood makes nothing here expensive.
+ * Counts failed connections, and reports a limited number of them per second to the node. Beyond that limit a failure
+ * costs only two lookups, so floods stay cheap.
  */
 #ifndef WEIR_FLOW_FAILURE_H
 #define WEIR_FLOW_FAILURE_H
@@ -59,7 +59,7 @@ static __always_inline void ends_from_entry(struct flow_ends *ends, const struct
 	ends->target_family = target_family(&entry->flow);
 }
 
-/* Whether this attempt of the entry's client was counted lately. A flood can only make this cache forget. */
+/* Whether this attempt of the entry's client was counted recently. At worst, a flood evicts entries from this cache. */
 static __always_inline bool is_counted(const struct flow_entry *entry, __u32 attempt, const struct settings *settings)
 {
 	const struct flow *flow = &entry->flow;
@@ -86,7 +86,10 @@ static __always_inline void count_failure(struct failure_key key)
 		count_reason(REASON_NO_MEMORY);
 }
 
-/* attempt is the same for all packets of one connection, and another for the next one of the client's port. */
+/*
+ * Counts and reports a failure. attempt is equal for all packets of one connection, and differs for the next connection
+ * from that port.
+ */
 __noinline int report_failure(struct flow_entry *entry, __u32 proxy, enum failure_kind kind, enum reason reason,
 			      __u32 attempt)
 {
@@ -105,7 +108,7 @@ __noinline int report_failure(struct flow_entry *entry, __u32 proxy, enum failur
 	ends_from_entry(&failure->ends, entry, proxy);
 	failure->time = bpf_ktime_get_ns();
 	if (kind == FAILURE_UNANSWERED ||
-	    kind == FAILURE_INCOMPLETE) /* It is known late, but is listed by its beginning. */
+	    kind == FAILURE_INCOMPLETE) /* These are detected late, so report the connection's start time. */
 		failure->time -= (__u64)elapsed(entry->flow.created, jiffies()) * 1000000000 / settings->hz;
 	failure->kind = kind;
 	failure->reason = reason;
@@ -113,13 +116,15 @@ __noinline int report_failure(struct flow_entry *entry, __u32 proxy, enum failur
 	return 0;
 }
 
-/* The entry's half-open flow has failed at its target. */
+/* Reports that the entry's half-open flow has failed at its target. */
 static __always_inline void report_failed_flow(struct flow_entry *entry, enum failure_kind kind, enum reason reason)
 {
 	report_failure(entry, flow_proxy(&entry->flow), kind, reason, entry->flow.created + entry->flow.target);
 }
 
-/* The entry's client got no flow. Reasons that the client's next packet overcomes are no failure. */
+/*
+ * Reports that the entry's client was refused. Temporary reasons, which a retransmission overcomes, are not reported.
+ */
 static __always_inline void report_refusal(struct flow_entry *entry, __u32 proxy, enum reason reason, __u32 attempt)
 {
 	enum failure_kind kind = FAILURE_NO_TARGET;
@@ -133,8 +138,7 @@ static __always_inline void report_refusal(struct flow_entry *entry, __u32 proxy
 		kind = FAILURE_LIMITED;
 	if (reason == REASON_NO_SOURCE_PORT)
 		kind = FAILURE_NO_PORT;
-	if (reason == REASON_SOURCE_LIMITED ||
-	    reason == REASON_NO_ROOM) /* the target that was chosen has no part in these */
+	if (reason == REASON_SOURCE_LIMITED || reason == REASON_NO_ROOM) /* these are unrelated to the chosen target */
 		entry->flow.target = 0;
 	report_failure(entry, proxy, kind, reason, attempt);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Sequence numbers and times by which a mode can follow a flow that it sees in both directions. */
+/* Tracks the sequence numbers and timing of handshakes and FINs, for modes that see both directions of a flow. */
 #ifndef WEIR_FLOW_HANDSHAKE_H
 #define WEIR_FLOW_HANDSHAKE_H
 

@@ -60,7 +60,10 @@ static __always_inline bool has_key(const struct flow_bucket *bucket, __u64 way,
 	return !difference;
 }
 
-/* Whether the record with this id is one that flow_find() wants. The verifier checks this once, and not for each way. */
+/*
+ * Whether the record with this id matches the search of flow_find(). A global function, so that the verifier checks it
+ * only once.
+ */
 __noinline bool record_matches(struct flow_entry *entry, __u32 id, enum direction direction, __u32 states)
 {
 	const struct flow_bucket *bucket = bucket_of(id);
@@ -68,7 +71,7 @@ __noinline bool record_matches(struct flow_entry *entry, __u32 id, enum directio
 
 	if (!entry || !bucket || !has_key(bucket, way_of(id), entry, direction, states))
 		return false;
-	settings = settings_find(); /* only now, which saves stack */
+	settings = settings_find(); /* looked up late to save stack */
 	return settings && !has_timed_out(&bucket->flows[way_of(id)], settings, jiffies());
 }
 
@@ -143,7 +146,7 @@ static __always_inline struct flow *match_established(struct flow *flow, const s
 		return NULL;
 	end = word_at(flow, offsetof(struct flow, vip));
 	if (direction == DIRECTION_REPLY && flow->source)
-		return NULL; /* its replies do not go to the client's address, or do not pass here */
+		return NULL; /* its replies go to a source address, or bypass this host */
 	if (direction == DIRECTION_REPLY)
 		end = end >> 48 << 48 | client_of(word_at(flow, offsetof(struct flow, address)));
 	return end == key->end ? flow : NULL;
@@ -167,7 +170,7 @@ static __always_inline struct flow *flow_find_established(const struct flow_home
 		(void)READ_ONCE(bucket->flows[way + 1].client);
 	flow = match_established(&bucket->flows[way], key, direction);
 	if (!flow && same_client(flow_word(&bucket->flows[way]), key->word))
-		return NULL; /* most often it is this flow, in its handshake */
+		return NULL; /* probably this flow, still in its handshake */
 	if (!flow) {
 		way = second_way(way, family);
 		if (family == FAMILY_V6) /* free pairs are rarer than free ways, so the tags are often needed too */

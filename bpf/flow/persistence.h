@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Enters flows into the table of select/persistence.h.
- *
- * Only confirmed flows write it. No entry counts its flows. Instead each flow renews its entry whenever expiry passes it, so an
- * entry lives for its timeout after the last flow, and comes back if it was lost. The client's latest connection decides.
+ * Writes the persistence table of select/persistence.h. Only confirmed flows write it, and the client's latest
+ * connection wins. Entries have no reference count. Instead, each expiry scan renews the entry of every flow, so an
+ * entry lives for its timeout after the last flow, and is restored if it was lost.
  */
 #ifndef WEIR_FLOW_PERSISTENCE_H
 #define WEIR_FLOW_PERSISTENCE_H
@@ -12,10 +11,10 @@
 #include "flow/table.h"
 #include "select/persistence_key.h"
 
-#define LEASE_SECONDS 6 /* more than expiry needs to come back to a flow, unless the table is huge */
-#define LEASE_BUCKETS 50000 /* expiry passes more than so many in a second */
+#define LEASE_SECONDS 6 /* longer than one expiry scan, unless the table is huge */
+#define LEASE_BUCKETS 50000 /* expiry scans more buckets than this per second */
 
-/* Makes the key of a flow's client, and the entry that names the flow's server. */
+/* Builds the persistence key for a flow's client, and the entry for the flow's server. */
 static __always_inline void persistence_describe(struct persistence_key *key, struct persistence *latest,
 						 struct flow_bucket *bucket, __u32 id,
 						 const struct proxy_options *options)
@@ -37,7 +36,10 @@ static __always_inline void persistence_describe(struct persistence_key *key, st
 	persistence_key_set(key, options, flow->family, key->client);
 }
 
-/* Enters the client and the server of the confirmed flow or the shadow with this id, or renews their entry, if its proxy stores clients. */
+/*
+ * Creates or renews the persistence entry for the confirmed flow or shadow with this id, if its proxy uses stored
+ * persistence.
+ */
 __noinline int persistence_note(__u32 id)
 {
 	const struct settings *settings = settings_find();
@@ -58,7 +60,7 @@ __noinline int persistence_note(__u32 id)
 		bool is_same = same_address(stored->address, latest.address),
 		     is_later = (__s32)(latest.since - stored->since) > 0;
 
-		/* An entry that was cleared is kept while older flows live, or they would enter their server again. */
+		/* A cleared entry is kept while older flows exist, because they would store their server again. */
 		if ((is_same && (stored->port == latest.port || !is_later)) || (!stored->family && !is_later)) {
 			if ((__s32)(latest.expires - stored->expires) > 0)
 				stored->expires = latest.expires;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The index of source ports. It leads from a reply to its record if the reply does not carry the client's address.
+ * The index of source ports. It finds the record of a reply that does not carry the client's address.
  *
- * The hash of target, source address and source port names a set of slots, and a slot names a record. A slot is only a hint, and the
- * record is the proof: a slot is held while its record has that port, and vacant from the moment that the flow ends. So nothing is
- * written here when a flow ends, no slot can leak, and none can lead to another connection.
+ * The hash of target, source address and source port names a set of slots, and a slot names a record. Slots can be stale, so they
+ * are validated against the record: a slot is held while its record has that port, and vacant from the moment that the flow ends.
+ * So nothing is written here when a flow ends, no slot can leak, and none can lead to another connection.
  *
  * Slots are taken without a lock. A CPU searches the set, reserves a slot, and then counts the reservation. It gives the slot back if
  * the count shows that another CPU has reserved one since the search began, which may have been for the same port.
@@ -19,7 +19,7 @@
 
 #define SLOT_BITS 4
 #define NO_SLOT -1
-#define PORT_VACANT (PORT_RESERVED - 1) /* an id that no table has */
+#define PORT_VACANT (PORT_RESERVED - 1) /* an invalid flow id */
 
 union slot_word {
 	struct port_slot slot;
@@ -64,7 +64,10 @@ static __always_inline struct port_key port_key_of(const struct flow *flow)
 	};
 }
 
-/* Whether a record has the key's target and source port. The source address is compared apart, because that takes a lookup. */
+/*
+ * Whether a record has the key's target and source port. The source address is compared separately, because that needs
+ * a lookup.
+ */
 static __always_inline bool has_ports(const struct flow *flow, const struct port_key *key)
 {
 	__u32 difference = (flow->address ^ key->target) | (flow->port ^ key->target_port) |
@@ -179,7 +182,10 @@ __noinline int port_search(struct port_key *key)
 #define REST_TICK_SECONDS 4
 #define REST_SECONDS 120 /* TIME-WAIT lasts 60 s on Linux and the BSDs, and 120 s on Windows */
 
-/* The clock for the low bits of port_slot.rest. It wraps after about two hours, and then a port may rest needlessly. */
+/*
+ * The clock for the low bits of port_slot.rest. It wraps after about two hours, so a port may wrongly seem to be in
+ * TIME-WAIT.
+ */
 static __always_inline __u32 rest_time(const struct settings *settings)
 {
 	return bpf_jiffies64() / (REST_TICK_SECONDS * settings->hz) & ((1 << REST_TIME_BITS) - 1);
@@ -209,7 +215,9 @@ __noinline enum slot_use slot_use(__u64 word)
 	return is_in_time_wait(read.slot, settings) ? SLOT_RESTING : SLOT_VACANT;
 }
 
-/* Finds a vacant slot, from the home slot on. A resting port's slot is taken only if the set has no other room. */
+/*
+ * Finds a vacant slot, starting at the home slot. The slot of a port in TIME-WAIT is taken only if there is no other.
+ */
 static __always_inline int port_vacancy(struct port_set *set, __u32 home)
 {
 	__u32 first = home >> SLOT_BITS << SLOT_BITS;

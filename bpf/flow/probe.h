@@ -28,7 +28,10 @@ static __always_inline void probe_again_if_inherited(struct flow *flow)
 		probe_inherited(flow);
 }
 
-/* Asks for the first probe of a deleted flow at once, because its endpoints are reset only when one of them sends a segment. */
+/*
+ * Requests the first probe of a deleted flow immediately, because its endpoints are reset only when one of them sends a
+ * segment.
+ */
 static __always_inline void probe_deleted(__u32 id, struct flow *flow)
 {
 	if (flow->protocol != IPPROTO_TCP)

@@ -53,7 +53,7 @@ static __always_inline bool record_read(struct flow_entry *entry, enum direction
 	return record_fetch(entry, direction, states, true);
 }
 
-/* The same without extending the flow's life. */
+/* Like record_read(), but does not refresh the flow's timeout. */
 static __always_inline bool record_peek(struct flow_entry *entry, enum direction direction, __u32 states)
 {
 	return record_fetch(entry, direction, states, false);
@@ -224,7 +224,10 @@ __noinline bool record_put(struct flow_entry *entry, __u32 id, __u32 inserts)
 	return entry && bucket && settings && fill_vacancy(bucket, entry, id, inserts, settings);
 }
 
-/* Inserts the entry into its home bucket, unless the client's port may have another record. False if record_insert() must decide. */
+/*
+ * Inserts the entry into its home bucket, unless the client's port may have another record. If false is returned, use
+ * record_insert().
+ */
 __noinline bool record_insert_first(struct flow_entry *entry)
 {
 	const struct settings *settings = settings_find();

@@ -25,7 +25,7 @@ static __always_inline __u32 retries_of(const struct flow *flow)
 		       0;
 }
 
-/* flow.retries for the flow's next target. */
+/* Returns the value of flow.retries for the attempt at the next target. */
 static __always_inline __u32 retries_after(const struct flow *flow)
 {
 	__u32 retries = retries_of(flow);
@@ -65,7 +65,9 @@ static __always_inline struct saved_syn *saved_syn_of(const struct flow_entry *e
 	return bpf_map_lookup_elem(&saved_syns, &index);
 }
 
-/* The sum begins with this. It shows a copy that is another flow's, or that two CPUs have written at once. */
+/*
+ * The seed of the checksum, which detects a saved SYN that belongs to another flow or was written by two CPUs at once.
+ */
 static __always_inline __u32 saved_syn_seed(const struct flow_entry *entry)
 {
 	return hash_mix(flow_word(&entry->flow) << 16, entry->flow.vip | (__u64)entry->flow.vip_port << 32) >> 32;
@@ -89,7 +91,8 @@ __noinline int syn_save(hook_context *context, struct packet *packet, struct flo
 	for (__u32 i = 0; i < SYN_WORDS; i++) {
 		const __u32 *word = words + i;
 
-		barrier_var(word); /* or the compiler compares another pointer than the one that it reads through */
+		barrier_var(
+			word); /* prevents the compiler from bounds-checking one pointer and reading through another */
 		if (i >= length || (const void *)(word + 1) > end)
 			break;
 		sum += saved->header[i] = *word;

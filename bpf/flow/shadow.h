@@ -9,7 +9,7 @@
 #include "flow/record.h"
 #include "select/listener.h"
 
-/* Whether the flow's listener passes the port that the client asked for on to some of its targets. */
+/* Whether the flow's listener keeps the client's destination port for some of its targets. */
 static __always_inline bool listener_keeps_port(const struct flow_entry *entry)
 {
 	const struct service *service =
@@ -29,8 +29,8 @@ static __always_inline void shadow_infer_header(struct flow_entry *entry)
 }
 
 /*
- * Gives a shadow this node's index of its target, and returns false if this node has no such target. A target without a port of
- * its own uses the VIP's. If another target has that very port at the same address, the listener decides between them.
+ * Sets a shadow's target index on this node, and returns false if this node has no such target. A target without a port
+ * uses the VIP's port. If another target at the same address has exactly that port, the listener decides between them.
  */
 __noinline bool shadow_resolve_target(struct flow_entry *entry)
 {

@@ -151,7 +151,10 @@ static __always_inline bool is_open(const struct flow *flow, __u64 word)
 	       !(flags_of(word) & FLOW_RESET) && (flags_of(word) & BOTH_FINS) != BOTH_FINS;
 }
 
-/* Whether the client has closed a flow whose target's packets do not pass here. The target may go on answering for a long time. */
+/*
+ * Whether the client has closed a direct server return flow. The target's packets bypass this host, and may continue
+ * for a long time.
+ */
 static __always_inline bool is_closed_unseen(const struct flow *flow, __u64 word)
 {
 	return flow->mode & MODE_DSR && flags_of(word) & FLOW_FIN_CLIENT;
@@ -195,9 +198,9 @@ static __always_inline void account_change(__u32 id, struct flow *flow, __u8 fro
 #define CHANGE_TRIES 4 /* a try fails only if another CPU has changed the same flow meanwhile */
 
 /*
- * The exchange of flow_change(). Returns 0 if nothing changed. Otherwise bits 0 to 7 have the old state, bits 8 to 15 the new one,
- * bits 16 and 17 is_open() before and after, and bits 24 to 31 the flags that have changed. It is a global function, so
- * that the verifier checks the accounting once and not for each event.
+ * The compare-and-swap of flow_change(). Returns 0 if nothing changed. Otherwise bits 0 to 7 have the old state, bits 8
+ * to 15 the new one, bits 16 and 17 is_open() before and after, and bits 24 to 31 the flags that have changed. It is a
+ * global function, so that the verifier checks the accounting once and not for each event.
  */
 __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 added)
 {

@@ -29,7 +29,10 @@ __noinline int challenge_number(struct flow_key *key)
 	return siphash_end(&hash);
 }
 
-/* Finds where an address's proof is kept, and the value that it has in this period. The next period's value is one more. */
+/*
+ * Returns the slot for an address's proof, and sets *present to its value for this period. The next period's value is
+ * one higher.
+ */
 static __always_inline __u32 *proof_find(const __be32 *address, __u32 *present, const struct settings *settings)
 {
 	__u64 hash = hash_mix(hash_mix(settings->table_key, (__u64)address[0] << 32 | address[1]),
@@ -48,7 +51,10 @@ __noinline bool is_proven(struct flow_key *key)
 	return proof && present - *proof <= 1;
 }
 
-/* Notes the address of a client if its RST with this sequence number answers a challenge, and returns whether it does. */
+/*
+ * Whether a client's RST with this sequence number answers a challenge. If so, the client's address is recorded as
+ * proven.
+ */
 __noinline bool challenge_accept(struct flow_key *key, __u32 sequence)
 {
 	const struct settings *settings = settings_find();

@@ -84,7 +84,10 @@ static __always_inline struct flow *flow_at(__u32 id)
 	return bucket ? &bucket->flows[way_of(id)] : NULL;
 }
 
-/* The addresses of the flow in a way. Unless one is of IPv6, this line is another flow's, and must not be used. */
+/*
+ * The addresses of the flow in a way. Valid only if the flow has an IPv6 address; otherwise this cache line belongs to
+ * another flow.
+ */
 static __always_inline const struct flow_addresses *addresses_in(const struct flow_bucket *bucket, __u32 way)
 {
 	return (const void *)&bucket->flows[pair_of(way) + 1];
@@ -107,7 +110,7 @@ static __always_inline __u8 record_family(const struct flow *flow)
 	return flow->family == FAMILY_V6 ? FAMILY_V6 : target_family(flow);
 }
 
-/* Copies the address that the target of a flow with a source port sees. vip is the flow's, and has so many words. */
+/* Copies the translated source address of a flow with a source port. vip is the flow's VIP, and words is its length. */
 static __always_inline void source_address(__be32 *address, const struct flow *flow, const __be32 *vip, int words)
 {
 	__u32 index = flow->source;
@@ -147,7 +150,7 @@ static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16
 	return ways >> 8 & 0x007f007f00ff00ffULL; /* drops the two 16-bit fields behind the last tag */
 }
 
-/* One way of such a set, which is not empty. "ways &= ways - 1" removes it. */
+/* Returns one way of a non-empty set from tagged_ways(). "ways &= ways - 1" removes that way from the set. */
 static __always_inline __u64 first_way(__u64 ways)
 {
 	__u64 below = (ways & -ways) - 1;

@@ -24,7 +24,7 @@ static __always_inline void totals_add_recent(__u64 *packets, __u64 *bytes, __u6
 	}
 }
 
-/* A flow's element of the map, which is made if there is none. NULL if there is no memory. */
+/* Returns a flow's element in the map, and creates it if necessary. NULL if there is no memory. */
 static __always_inline struct flow_totals *totals_reserve(__u32 id)
 {
 	struct flow_totals *known = bpf_map_lookup_elem(&totals, &id);
@@ -39,7 +39,7 @@ static __always_inline struct flow_totals *totals_reserve(__u32 id)
 	return known;
 }
 
-/* Moves the record's word to the map, and adds bytes that were too many for the word. */
+/* Moves the record's counts to the map, and adds the bytes that did not fit into the record. */
 __noinline int totals_flush(__u32 id, enum direction direction, __u32 more_bytes)
 {
 	struct flow *flow = flow_at(id);
@@ -69,7 +69,7 @@ static __always_inline void totals_clear(__u32 id, struct flow *flow)
 	bpf_map_delete_elem(&totals, &id);
 }
 
-/* Counts the packet in hand for its target and proxy, and for its flow if that is confirmed. */
+/* Counts the current packet for its target and proxy, and for its flow if the flow is confirmed. */
 static __always_inline void count_packet(const struct scratch *scratch, const struct settings *settings)
 {
 	struct target_counters *counters = counters_of(scratch->rewrite.target);

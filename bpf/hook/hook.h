@@ -16,7 +16,7 @@ typedef struct xdp_md hook_context;
 typedef struct __sk_buff hook_context;
 #endif
 
-/* The packet's buffer. */
+/* Access to the packet. */
 
 /* The length of the whole frame, also if it lies in several buffers. */
 static __always_inline __u32 hook_length(hook_context *context);
@@ -24,7 +24,7 @@ static __always_inline __u32 hook_length(hook_context *context);
 /* Whether the kernel has routed the packet already. */
 static __always_inline bool hook_is_egress(const struct packet *packet);
 
-/* Whether the card may have stripped a VLAN tag unseen. Then the packet may belong to another interface. */
+/* Whether the NIC may have stripped a VLAN tag unseen. Then the packet may belong to another interface. */
 static __always_inline bool hook_may_miss_vlan(const struct packet *packet);
 
 /* Whether this hook cannot send the packet by this hop. TC then handles it from the start, so its flow must not change here. */
@@ -37,7 +37,7 @@ static __always_inline bool hook_sends_headers(void);
 static __always_inline bool hook_fix_checksum(hook_context *context, const struct packet *packet, __u32 address_delta,
 					      __u32 header_delta);
 
-/* Updates a card's checksum of the whole packet (CHECKSUM_COMPLETE), after a change that no checksum inside it cancels. */
+/* Updates a NIC's checksum of the whole packet (CHECKSUM_COMPLETE), after a change that no checksum inside it cancels. */
 static __always_inline void hook_update_checksum(hook_context *context, __u32 delta);
 
 /* Makes room for a tunnel's headers before the IP header. At XDP the caller must write the Ethernet header anew.

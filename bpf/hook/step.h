@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The result of each step of balance(): it names what happens to the packet next. */
+/* The result of each step of balance(), which selects the next step. */
 #ifndef WEIR_HOOK_STEP_H
 #define WEIR_HOOK_STEP_H
 
 #include "abi/maps.h"
 
 enum step {
-	/* The packet goes on in the pipeline, whose steps follow in this order. */
+	/* The packet continues in the pipeline. These steps run in this order. */
 	STEP_FIND_CONFIRMED,
 	STEP_TRACK_CONFIRMED_REQUEST,
 	STEP_TRACK_CONFIRMED_REPLY,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The TC hook, as far as its programs share it. */
+/* The parts of the TC hook that all TC programs share. */
 #ifndef WEIR_HOOK_TC_H
 #define WEIR_HOOK_TC_H
 
@@ -21,7 +21,7 @@ static __always_inline bool hook_is_egress(const struct packet *packet)
 	return packet->egress;
 }
 
-/* A VLAN tag that the card has stripped is kept in the socket buffer. */
+/* A VLAN tag that the NIC has stripped is kept in the socket buffer. */
 static __always_inline bool hook_may_miss_vlan(const struct packet *packet)
 {
 	(void)packet;
@@ -45,7 +45,7 @@ static __always_inline void hook_update_checksum(hook_context *context, __u32 de
 	bpf_csum_update(context, delta);
 }
 
-/* bpf_l4_csum_replace() also handles checksums that the card will finish (CHECKSUM_PARTIAL). Returns 0 on failure. */
+/* bpf_l4_csum_replace() also handles checksums that the NIC will finish (CHECKSUM_PARTIAL). Returns 0 on failure. */
 __noinline int fix_checksum(hook_context *context, struct packet *packet, __u32 address_delta, __u32 header_delta)
 {
 	const __sum16 *check;
@@ -122,7 +122,7 @@ static __always_inline int hook_send(hook_context *context, struct scratch *scra
 	return tc_send(context, &scratch->packet, &scratch->rewrite, scratch->obstacle);
 }
 
-/* Makes the headers readable in one piece, and fills a packet with what is known of it before it is parsed. */
+/* Pulls the headers into the linear buffer, and initializes the packet from the socket buffer's metadata. */
 static __always_inline void tc_begin(hook_context *context, struct packet *packet, bool egress)
 {
 	__u32 linear = packet_pointer(context, data_end) - packet_pointer(context, data);
@@ -131,7 +131,7 @@ static __always_inline void tc_begin(hook_context *context, struct packet *packe
 		bpf_skb_pull_data(context, min_u32(context->len, HEADERS));
 	*packet = (struct packet){
 		.interface = context->ifindex,
-		/* A tag that the card has stripped still means that the packet belongs to another interface. */
+		/* A tag that the NIC has stripped still means that the packet belongs to another interface. */
 		.flags = (context->vlan_present ? PACKET_VLAN : 0) | (context->gso_size ? PACKET_GSO : 0),
 		.gso_size = context->gso_size,
 		.egress = egress,
@@ -147,7 +147,7 @@ static __always_inline bool may_be_direct(const struct scratch *scratch)
 	       port_bits(packet->key.destination_port) & PORT_TARGET_TCP;
 }
 
-/* The verdict for a refused packet: it is dropped, or goes on untouched to the next program and the kernel. */
+/* Returns the verdict for a refused packet: it is dropped, or passed unchanged to the next program and the kernel. */
 static __always_inline int tc_refuse(hook_context *context, struct scratch *scratch)
 {
 	if (is_drop(scratch->reason))

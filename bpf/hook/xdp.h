@@ -134,7 +134,10 @@ static __always_inline enum step hook_parse(hook_context *context, struct scratc
 	return xdp_parse(context, scratch);
 }
 
-/* weir_ingress counts what it does with a packet that is passed on. It also answers rejected clients, which may need more room. */
+/*
+ * Passed packets are counted by weir_ingress. That program also answers rejected clients, because an answer may need a
+ * larger buffer.
+ */
 static __always_inline int hook_divert(hook_context *context, struct scratch *scratch, enum step step, bool egress)
 {
 	(void)context;

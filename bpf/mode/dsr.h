@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Direct server return. The target has the VIP itself, gets the client's packets as they are, by its MAC or through a tunnel, and
- * answers past this host. So only the client's packets tell what becomes of a connection:
+ * answers past this host. So a connection's state is derived from the client's packets alone:
  *
  *   established   by the ACK that follows its SYN, or without a SYN by a packet a second after the first, as a UDP flow is
  *   closed        by the client's FIN; it is no longer open, but its record stays, because the target may still answer
@@ -38,7 +38,7 @@ static __always_inline void dsr_begin(struct flow *flow, const struct service *s
 		};
 	/* With a source but no source port, the flow has the key of no reply and conflicts with no flow to another VIP. */
 	flow->source = SOURCE_VIP;
-	flow->answered = ANSWERED_UNPROVEN; /* a missing answer is no timeout */
+	flow->answered = ANSWERED_UNPROVEN; /* replies bypass this host, so a missing one is not the target's timeout */
 	flow->syn_time = 0;
 	if (tcp && flow->state == FLOW_SYN_SENT)
 		flow->acknowledgment = bpf_ntohl(tcp->seq) + 1;
@@ -63,7 +63,7 @@ static __always_inline bool dsr_request_confirms(hook_context *context, const st
 		record_write(entry, HALF_OPEN);
 	if (!dsr_follows_syn(context, packet, &entry->flow))
 		return entry->flow.state == FLOW_GUEST || is_a_second_old(&entry->flow, settings);
-	entry_apply(entry, ON_SYN_ACK, 0); /* the client has had one */
+	entry_apply(entry, ON_SYN_ACK, 0); /* the ACK shows that the client got a SYN-ACK */
 	return true;
 }
 
@@ -72,7 +72,7 @@ static __always_inline struct closing dsr_closing(__u8 tcp_flags)
 	return tcp_flags & TCP_RST ? (struct closing){ ON_CLOSE, FLOW_RESET } : (struct closing){ ON_FLAGS, BOTH_FINS };
 }
 
-/* The rewrite's destination is only the address that leads to the target. */
+/* The rewrite's destination is used only for routing and as the tunnel's destination. */
 static __always_inline void dsr_rewrite(struct rewrite *rewrite, const struct flow *flow,
 					const struct flow_addresses *addresses, __u8 family)
 {
@@ -99,7 +99,7 @@ static __always_inline const __be32 *tunnel_source(const struct rewrite *rewrite
 	return source && source->family == rewrite->tunnel.family ? source->address : NULL;
 }
 
-/* Makes a packet ready for a hop, in place of rewrite_packet(). */
+/* Prepares a packet for a hop. It is the counterpart of rewrite_packet() for this mode. */
 static __always_inline bool dsr_forward(hook_context *context, const struct packet *packet,
 					const struct rewrite *rewrite, const struct hop *hop)
 {

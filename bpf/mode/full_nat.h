@@ -76,8 +76,8 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 }
 
 /*
- * Makes the key of a reply from the record that the index names, and returns false if it names none. The record is read without a lock
- * and may just be changing, but then the lookup with this key finds nothing.
+ * Builds a reply's lookup key from the record in the port index, and returns false if there is none. The record is read
+ * without a lock. If it changes concurrently, the lookup with this key finds nothing.
  */
 __noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struct flow_key *key)
 {
@@ -165,7 +165,10 @@ static __always_inline bool full_nat_may_reach_earlier(const struct packet *pack
 	       !(packet->flags & PACKET_LATER_FRAGMENT) && !(packet->tcp_flags & (TCP_SYN | TCP_RST));
 }
 
-/* Lets the source port rest if a FIN shows that the target closes first. acknowledges_fin is as for nat_closing(). */
+/*
+ * Marks the source port as in TIME-WAIT if a FIN shows that the target closes first. acknowledges_fin is as for
+ * nat_closing().
+ */
 static __always_inline void full_nat_note_fin(hook_context *context, const struct packet *packet, struct flow *flow,
 					      enum direction direction, bool acknowledges_fin)
 {

@@ -7,7 +7,7 @@
  * - when a flow is confirmed and when it is closed, for mode_lifecycle.h,
  * - the rewrite of its packets, which may change both ends, and of ICMP errors about it, for mode_rewrite.h.
  *
- * nat.h, full_nat.h and dsr.h are the ways of forwarding. Two layers go on top of the first two: splice.h for flows whose handshake this host has
+ * nat.h, full_nat.h and dsr.h are the forwarding modes. Two layers go on top of the first two: splice.h for flows whose handshake this host has
  * proxied, and proxy_protocol.h for flows that begin with a PROXY header.
  */
 #ifndef WEIR_MODE_MODE_H

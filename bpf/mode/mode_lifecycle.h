@@ -18,7 +18,7 @@ static __always_inline bool mode_has_plain_handshake(const struct flow *flow)
 	return flow->mode == MODE_NAT;
 }
 
-/* Whether all flows of a listener have such a handshake. */
+/* Whether all flows of a listener have a plain handshake, see mode_has_plain_handshake(). */
 static __always_inline bool mode_is_plain_listener(const struct service *service)
 {
 	return !(service->flags & (SERVICE_SNI | SERVICE_DSR | SERVICE_FULL_NAT | SERVICE_HAIRPIN | SERVICE_PROXY_V1 |
@@ -88,7 +88,10 @@ __noinline enum reason mode_choose(hook_context *context, struct scratch *scratc
 		flow->mode |= flags & SERVICE_PROXY_V1 ? MODE_PROXY_V1 : MODE_PROXY_V2;
 		set_first_sequence(flow, bpf_ntohl(tcp->seq) + 1);
 	}
-	/* Nobody can guess the source port of a connection that began elsewhere, or know that its target has the header. */
+	/*
+	 * A picked-up connection cannot continue: its source port is unknown, and so is whether its target got the PROXY
+	 * header.
+	 */
 	if (is_in(PICKED_UP, flow->state) && (is_full_nat(flow) || flags & (SERVICE_PROXY_V1 | SERVICE_PROXY_V2)))
 		return is_expiry_paused(settings, jiffies()) ? REASON_FLOW_PENDING : REASON_CONNECTION_UNKNOWN;
 	return reason;
@@ -116,7 +119,10 @@ static __always_inline bool mode_translates_source(const struct flow *flow)
 	return is_full_nat(flow);
 }
 
-/* Chooses that address and port for the new flow in scratch->entry. Returns the position for port_publish(), which is negative if there is none. */
+/*
+ * Chooses the source address and port for the new flow in scratch->entry. Returns the position for port_publish(), or a
+ * negative number on failure.
+ */
 static __always_inline int mode_reserve_source(hook_context *context, struct scratch *scratch,
 					       const struct settings *settings)
 {
@@ -149,7 +155,7 @@ static __always_inline bool mode_confirmed_needs_probe(hook_context *context, st
 	return mode_is_guarded(flow) && may_open_connection(context, packet, flow);
 }
 
-/* The same for the half-open flow or the shadow in scratch->entry. */
+/* Whether a guard probe must replace a client's packet of the half-open flow or the shadow in scratch->entry. */
 static __always_inline bool mode_unconfirmed_needs_probe(hook_context *context, struct scratch *scratch)
 {
 	return mode_is_guarded(&scratch->entry.flow) && guard_unconfirmed(context, scratch);
@@ -183,7 +189,10 @@ static __always_inline bool mode_reopens(const struct flow *flow, const struct s
 	       (service && service->flags & (SERVICE_FULL_NAT | SERVICE_PROXY_V1 | SERVICE_PROXY_V2));
 }
 
-/* Whether the packet that would open a single-use flow only repeats the one that has opened this half-open flow. */
+/*
+ * Whether the first packet of a new single-use flow is only a retransmission of the packet that opened this half-open
+ * flow.
+ */
 static __always_inline bool mode_repeats(const struct flow *opened, const struct flow *flow)
 {
 	if (flow->protocol == IPPROTO_UDP)

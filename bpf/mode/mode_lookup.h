@@ -7,7 +7,7 @@
 #include "mode/nat.h"
 #include "mode/splice.h"
 
-/* Makes the key of a lookup from the key of a packet that travels in this direction, and that has the client's address. */
+/* Builds the lookup key for a packet that travels in this direction and carries the client's address. */
 static __always_inline void mode_plain_key(struct flow_entry *entry, __u8 family, const struct flow_key *key,
 					   enum direction direction, const struct settings *settings)
 {
@@ -21,7 +21,7 @@ static __always_inline void mode_plain_key(struct flow_entry *entry, __u8 family
 	entry_locate(entry, settings);
 }
 
-/* The same for any packet, outside the fast paths. */
+/* Builds the lookup key for any packet. The fast paths use mode_plain_key() instead. */
 __noinline int entry_from_key(struct flow_entry *entry, __u32 family, struct flow_key *key, enum direction direction)
 {
 	const struct settings *settings = settings_find();

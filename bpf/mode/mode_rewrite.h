@@ -18,7 +18,7 @@ static __always_inline enum flow_mode base_mode(const struct flow *flow)
 /* Fills all of a rewrite but its hop. The addresses are read only for an IPv6 client or target. The fast path passes base_mode() as a constant. */
 static __always_inline void mode_rewrite(struct rewrite *rewrite, const struct flow *flow,
 					 const struct flow_addresses *addresses, __u8 family, enum direction direction,
-					 enum flow_mode way)
+					 enum flow_mode mode)
 {
 	*rewrite = (struct rewrite){
 		.direction = direction,
@@ -28,11 +28,11 @@ static __always_inline void mode_rewrite(struct rewrite *rewrite, const struct f
 		.sequence_offset = flow->sequence_offset,
 		.scales = flow->scales,
 	};
-	if (way == MODE_DSR)
+	if (mode == MODE_DSR)
 		dsr_rewrite(rewrite, flow, addresses, family);
 	else
 		nat_rewrite(rewrite, flow, addresses, family, direction);
-	if (way == MODE_FULL_NAT)
+	if (mode == MODE_FULL_NAT)
 		full_nat_rewrite(rewrite, flow, addresses, family, direction);
 }
 
@@ -79,7 +79,7 @@ __noinline int mode_translate(hook_context *context, struct scratch *scratch)
 	return hook_sends_headers() ? delta + header_shift_packet(context, &scratch->packet, &scratch->rewrite) : delta;
 }
 
-/* The same for the fast path. Returns false, and has changed nothing, if the packet needs mode_translate(). */
+/* mode_translate() for the fast path. Returns false, without changing the packet, if it needs the slow path. */
 static __always_inline bool mode_translate_fast(hook_context *context, const struct packet *packet,
 						const struct rewrite *rewrite, __u32 *delta)
 {
@@ -101,14 +101,14 @@ static __always_inline bool mode_keeps_addresses(__u8 mode)
 	return mode & MODE_DSR;
 }
 
-/* Makes such a packet ready for a hop. */
+/* Prepares a packet that keeps its addresses for a hop. */
 static __always_inline bool mode_forward_fast(hook_context *context, const struct packet *packet,
 					      const struct rewrite *rewrite, const struct hop *hop)
 {
 	return dsr_forward(context, packet, rewrite, hop);
 }
 
-/* The same for the packet in the scratch memory, and its rewrite's hop. */
+/* mode_forward_fast() for the packet and the rewrite in the scratch memory. */
 __noinline bool mode_forward(hook_context *context, struct scratch *scratch)
 {
 	return scratch && dsr_forward(context, &scratch->packet, &scratch->rewrite, &scratch->rewrite.hop);
@@ -139,7 +139,7 @@ static __always_inline bool mode_may_report_mtu(const struct rewrite *rewrite, b
 	return !to_target || !(rewrite->mode & MODE_FULL_NAT) || mtu >= SHARED_MTU_MIN;
 }
 
-/* Whether an error about a connection without a record can still be sent to its target, because the hash names that. */
+/* Whether an ICMP error for a connection without a record can still reach its target, because the hash selects it. */
 static __always_inline bool mode_needs_no_record(const struct service *service)
 {
 	return service && service->flags & SERVICE_DSR;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Destination NAT. A client's packets get the target's address and port, and the replies get those of the VIP. Both directions pass
- * here, so a flow is confirmed and closed by what its two ends say to each other.
+ * Destination NAT. A client's packets get the target's address and port, and the replies get those of the VIP. Both
+ * directions pass this host, so the packets of both ends confirm and close a flow.
  */
 #ifndef WEIR_MODE_NAT_H
 #define WEIR_MODE_NAT_H
@@ -147,7 +147,10 @@ static __always_inline bool nat_reply_confirms(hook_context *context, const stru
 	return false;
 }
 
-/* acknowledges_fin: this is a target's packet that acknowledges the client's FIN. */
+/*
+ * Returns the event and flags for a FIN or RST. acknowledges_fin: the packet is the target's, and acknowledges the
+ * client's FIN.
+ */
 static __always_inline struct closing nat_closing(__u8 tcp_flags, enum direction direction, bool acknowledges_fin)
 {
 	if (direction == DIRECTION_FORWARD)

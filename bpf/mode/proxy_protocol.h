@@ -21,7 +21,10 @@ static __always_inline bool owes_header(const struct flow *flow)
 	return flow->mode & MODE_PROXY && is_in(IN_HANDSHAKE, flow->state);
 }
 
-/* The sequence number of the client's first byte. While the header is owed, it is kept in the upper half of recent_totals. */
+/*
+ * The sequence number of the client's first byte. Until the header is acknowledged, it is kept in the upper half of
+ * recent_totals.
+ */
 static __always_inline __u32 first_sequence(const struct flow *flow)
 {
 	return flow->recent_totals >> 32;
@@ -63,7 +66,10 @@ static __always_inline __u32 header_shift_packet(hook_context *context, const st
 	return tcp->ack ? sequence_add(&tcp->ack_seq, rewrite->header_shift) : 0;
 }
 
-/* A client believes an ICMP error about its SYN only if that quotes its own sequence number. Returns the delta. */
+/*
+ * A client accepts an ICMP error about its SYN only if the error quotes the client's own sequence number. Returns the
+ * checksum delta.
+ */
 static __always_inline __u32 header_shift_quote(hook_context *context, const struct quote *quote,
 						const struct rewrite *rewrite)
 {

@@ -15,14 +15,14 @@
 #include "flow/syn_challenge.h"
 #include "select/listener.h"
 
-#define PORT_TRIES 64 /* fewer than half of the resting ports suit a SYN */
-#define FRESH_TRIES 8 /* after these, a port that was used recently will do */
+#define PORT_TRIES 64 /* fewer than half of the ports in TIME-WAIT suit a given SYN */
+#define FRESH_TRIES 8 /* after this many tries, a recently used port is accepted */
 #define FLOOD_SAMPLE 16 /* this many half-open flows among the tries mean a flood, and the oldest is evicted */
 #define ADDRESS_TRIES (PORT_TRIES / FAMILY_SOURCES) /* consecutive tries with one source address */
 #define RESERVE_TRIES 4
 #define HANDSHAKE_SECONDS 2 /* how long a half-open flow keeps its port against SYNs that may be forged */
 
-#define NEEDS_PROOF -2 /* in place of a position: the SYN gets a challenge */
+#define NEEDS_PROOF -2 /* returned instead of a position: the SYN gets a challenge */
 
 #define REST_SEQUENCE_SHIFT (16 + REST_TIME_BITS)
 #define REST_SEQUENCES (1 << (16 - REST_TIME_BITS))
@@ -38,7 +38,7 @@ enum port_cost {
 	PORT_BUSY,
 };
 
-/* Notes that the target of a flow goes to TIME-WAIT, where it expects about this sequence number. */
+/* Records that a flow's target enters TIME-WAIT, and roughly which sequence number it expects. */
 __noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
 {
 	const struct settings *settings = settings_find();
@@ -98,7 +98,7 @@ __noinline bool is_listened_on(struct flow_entry *entry)
 	return listener_at(source, entry->flow.source_port, entry->flow.protocol, entry->flow.family);
 }
 
-/* A random one of this node's source ports, in host order; 0 if the draw has missed them. */
+/* Returns a random source port of this node in host order, or 0 if the result is outside the range. */
 static __always_inline __u32 port_draw(const struct settings *settings)
 {
 	__u32 drawn = settings->ports_first + bpf_get_prandom_u32() % settings->ports_count;
@@ -109,13 +109,16 @@ static __always_inline __u32 port_draw(const struct settings *settings)
 	return is_source_port(port, settings) ? port : 0;
 }
 
-/* The source address for a try, if the listener names any. A client keeps to one of them while that has ports. */
+/*
+ * The source address for a try, if the listener has :source-addresses. A client keeps one address while that address
+ * has free ports.
+ */
 static __always_inline __u8 listed_source(const struct service *service, const struct flow *flow, __u32 try)
 {
 	return nth_source(service, flow->family, hash_mix(0, flow->client) + try / ADDRESS_TRIES);
 }
 
-/* Finds what the source in scratch->entry would cost. */
+/* Computes the cost of the source address and port in scratch->entry. */
 static __always_inline struct port_offer port_examine(struct scratch *scratch, const struct settings *settings)
 {
 	struct flow *flow = &scratch->entry.flow;
@@ -258,7 +261,10 @@ __noinline int port_choose(struct scratch *scratch)
 	return port_reserve(&key, NO_FLOW);
 }
 
-/* Whether a search would find a port for the flow in scratch->entry. It reserves none, and leaves the flow the address of that port. */
+/*
+ * Whether a port is available for the flow in scratch->entry. Reserves nothing, but leaves the flow's source address
+ * set to that port's.
+ */
 __noinline bool port_is_available(struct scratch *scratch)
 {
 	if (!scratch)

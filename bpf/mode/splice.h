@@ -47,7 +47,9 @@ static __always_inline bool is_binding(const struct flow *flow)
 	return is_spliced(flow) && is_in(IN_HANDSHAKE, flow->state);
 }
 
-/* Whether a packet would advance the handshake of a half-open flow, which for a spliced one only the binding program does. */
+/*
+ * Whether a packet must be ignored because it would advance a spliced flow's handshake, which only weir_hello may do.
+ */
 static __always_inline bool splice_ignores(const struct packet *packet, const struct flow *flow,
 					   enum direction direction)
 {
@@ -65,7 +67,10 @@ static __always_inline __u32 sequence_add(__be32 *number, __u32 offset)
 	return (before & 0xffff) + (before >> 16) + (after & 0xffff) + (after >> 16);
 }
 
-/* Translates a header without its options. Windows are rounded down: nobody may send more than the other end has room for. */
+/*
+ * Translates a TCP header, except for its options. Windows are rounded down, so that neither end overruns the other's
+ * buffer.
+ */
 static __always_inline __u32 splice_header(struct tcphdr *tcp, const struct rewrite *rewrite, bool forward)
 {
 	__u32 delta = 0, window = bpf_ntohs(tcp->window);
@@ -105,7 +110,7 @@ static __always_inline __u32 splice_blocks(hook_context *context, __u32 transpor
 	return at & 1 ? __builtin_bswap16(checksum_fold(delta)) : delta;
 }
 
-/* Translates what a spliced flow's ends disagree about. Returns the delta of the checksum. */
+/* Translates the sequence numbers, window and SACK blocks of a spliced flow. Returns the delta of the checksum. */
 __noinline int splice_packet(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
 	struct tcphdr *tcp;
@@ -124,7 +129,10 @@ __noinline int splice_packet(hook_context *context, struct packet *packet, struc
 	return delta;
 }
 
-/* A target believes an ICMP error only if it quotes a sequence number of its own (RFC 5927 section 4.1). Returns the delta. */
+/*
+ * A target accepts an ICMP error only if it quotes the target's own sequence number (RFC 5927 section 4.1). Returns the
+ * checksum delta.
+ */
 static __always_inline __u32 splice_quote(hook_context *context, const struct quote *quote,
 					  const struct rewrite *rewrite)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The order that copies a flow from the table of an earlier data path during an upgrade. */
+/* The command that copies a flow from the table of an earlier data path during an upgrade. */
 #ifndef WEIR_ORDER_ADOPTION_H
 #define WEIR_ORDER_ADOPTION_H
 
@@ -36,7 +36,10 @@ static __always_inline bool has_ended_here(const struct flow_order *order, struc
 	       age_difference + settings->hz / 16 <= settings->hz / 8;
 }
 
-/* Whether this table has the order's flow already, or a later connection of the same port. An earlier connection is ended. */
+/*
+ * Whether this table already has the command's flow, or a later connection of the same port. An earlier connection is
+ * ended.
+ */
 __noinline bool is_adopted(struct flow_order *order, struct flow_entry *entry)
 {
 	const struct settings *settings = settings_find();

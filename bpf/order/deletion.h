@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The orders that end a flow which an operator has deleted, on this node or on a peer. */
+/* The commands that end a flow that an operator has deleted, on this node or on a peer. */
 #ifndef WEIR_ORDER_DELETION_H
 #define WEIR_ORDER_DELETION_H
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Turns an order into a flow entry, and compares that entry with the records in the table. */
+/* Converts a command to a flow entry, and compares that entry with the records in the table. */
 #ifndef WEIR_ORDER_ENTRY_H
 #define WEIR_ORDER_ENTRY_H
 
 #include "flow/record.h"
 
-/* Makes the entry the order's flow, as a shadow that was reported just now. */
+/* Fills the entry from the command, as a shadow that was reported just now. */
 static __always_inline void entry_from_order(struct flow_entry *entry, const struct flow_order *order,
 					     const struct settings *settings)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The orders that store, remove, reassign and claim shadows. They decide whether this node or a peer owns a flow. */
+/* The commands that store, remove, reassign and claim shadows. They decide whether this node or a peer owns a flow. */
 #ifndef WEIR_ORDER_OWNERSHIP_H
 #define WEIR_ORDER_OWNERSHIP_H
 
@@ -97,7 +97,7 @@ static __always_inline enum order_result order_put(struct flow_order *order, str
 	return result;
 }
 
-/* Reads the order's shadow into scratch->shadow, if it still has the order's owner. */
+/* Reads the command's shadow into scratch->shadow, if it still has the command's owner. */
 static __always_inline bool read_owned_shadow(const struct flow_order *order, struct scratch *scratch)
 {
 	return order->owner && record_peek(&scratch->shadow, DIRECTION_FORWARD, SHADOWED) &&

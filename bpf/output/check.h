@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Sends the health checks of direct server return the way that clients' packets take, so that a target without the VIP or the tunnel
+ * Sends the health checks of direct server return along the path of clients' packets, so that a target without the VIP or the tunnel
  * fails them. The host cannot connect to the VIP, which may be its own. So a check connects to the target's own address, and its
  * packets get the VIP only here, when the kernel has chosen their MAC. The answers get the target's address back. If the VIP is of the
  * other family, the packets change their family too.

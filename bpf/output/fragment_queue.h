@@ -30,7 +30,7 @@ static __always_inline struct waiting_line *fragment_queue_find(void)
 
 /* Indices in the control buffer, after those of mark_sent(). */
 enum waiting {
-	WAITING_INTERFACE = 2, /* by which the packet arrived */
+	WAITING_INTERFACE = 2, /* the incoming interface */
 	WAITING_SINCE = 3,
 };
 
@@ -43,10 +43,13 @@ __noinline bool queue_enter(hook_context *context, __s32 max_waiting)
 
 	if (!settings || !queue || !queue->interface)
 		return false;
-	/* If none has circled for a second, those that are still counted were lost, for example because the pair was set down. */
+	/*
+	 * If no packet has looped for a second, those that are still counted were lost, for example because the pair was set
+	 * down.
+	 */
 	if (queue->fragments && elapsed(queue->seen, now) > settings->hz)
 		queue->fragments = 0;
-	if (!queue->fragments) /* before it is counted, or another CPU would consider it lost */
+	if (!queue->fragments) /* set before counting the packet, or another CPU would consider it lost */
 		queue->seen = now;
 	/* The count is negative if a packet that was considered lost has returned. */
 	if ((__s32)__sync_fetch_and_add(&queue->fragments, 1) >= max_waiting) {

@@ -103,8 +103,9 @@ static __always_inline void fib_parameters(struct bpf_fib_lookup *fib, const str
 }
 
 /*
- * The kernel looks routes up only for packets from an interface that forwards. Full NAT needs no such interface, and switching
- * forwarding on would open a way to the targets. So the node adds one that forwards and never receives a packet.
+ * The kernel looks up routes only for packets from an interface with forwarding enabled. Full NAT does not need
+ * forwarding, and enabling it would expose the targets. So the node adds a dummy interface with forwarding enabled,
+ * which never receives a packet.
  */
 static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_lookup *fib)
 {
@@ -184,7 +185,7 @@ static __always_inline bool target_hop_is_fresh(const struct target_counters *co
 	return hop_is_current(&counters->hop, settings) && now - counters->hop_checked < settings->hz;
 }
 
-/* Takes the room for the rewrite's tunnel, if it has one, from the MTU of its hop. */
+/* Subtracts the overhead of the rewrite's tunnel, if any, from the MTU of its hop. */
 static __always_inline void hop_leave_room(struct rewrite *rewrite)
 {
 	if (rewrite->hop.mtu)
@@ -258,7 +259,8 @@ static __always_inline void client_hop_store(struct flow *flow, __u64 word, cons
 	__u64 hash = hop_hash(hop, settings);
 	union hop_words *cached = client_hop_slot(hash);
 
-	if (cached && hop_hash(cached, settings) != hash) /* a needless write would take the line from other CPUs */
+	if (cached &&
+	    hop_hash(cached, settings) != hash) /* a needless write would invalidate the cache line on other CPUs */
 		*cached = *hop;
 	flow->client_hop = hash ^ client_of(word);
 	flow->hop_checked = jiffies() >> HOP_CHECKED_SHIFT;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Tells a refused client at once: with an RST for TCP, with "port unreachable" for UDP, or with the ICMP error of a router.
- * select/rejection.h decides who is told.
- * The answer is built in a per-CPU buffer and then replaces the packet, which is sent back to the interface and the MAC that it came
- * from. XDP leaves such packets to TC.
+ * Rejects a refused client immediately: with an RST for TCP, with "port unreachable" for UDP, or with the ICMP error of
+ * a router. select/rejection.h decides which clients get an answer. The answer is built in a per-CPU buffer and then
+ * replaces the packet, which is sent back to the interface and the MAC that it came from. XDP leaves such packets to
+ * TC.
  */
 #ifndef WEIR_OUTPUT_REJECT_H
 #define WEIR_OUTPUT_REJECT_H

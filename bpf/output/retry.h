@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Turns a target's refusal into the client's SYN, and lets that arrive again where it came from. See flow/retry.h. */
+/*
+ * Replaces a target's refusal with the client's saved SYN, and injects it at the SYN's original interface. See
+ * flow/retry.h.
+ */
 #ifndef WEIR_OUTPUT_RETRY_H
 #define WEIR_OUTPUT_RETRY_H
 
 #include "flow/retry.h"
 #include "output/reject.h"
 
-/* How the SYN arrived. */
+/* The interface and the MACs that the SYN arrived with. */
 struct syn_arrival {
 	__u32 interface;
 	__u32 macs[3];
@@ -23,7 +26,7 @@ __noinline int syn_restore(struct scratch *scratch, struct syn_arrival *arrival)
 
 	if (!saved || !answer || !arrival)
 		return 0;
-	packet = &scratch->packet; /* the answer goes to this one's source */
+	packet = &scratch->packet; /* answer_ip_header() swaps these addresses */
 	__builtin_memcpy(packet->key.source, scratch->entry.addresses.vip, sizeof(packet->key.source));
 	__builtin_memcpy(packet->key.destination, scratch->entry.addresses.client, sizeof(packet->key.destination));
 	arrival->interface = saved->interface;

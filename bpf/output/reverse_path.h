@@ -7,7 +7,7 @@
  * target. Otherwise it is only translated and sent on. This is checked for handshakes, FIN and RST, but not for data.
  *
  * A packet with a VLAN tag belongs to another interface than the one where it arrived: a VLAN device or a bridge, to which nothing
- * is redirected. If the route to the target leads to such a device, a packet with a tag is believed. If it leads to a port, a tag
+ * is redirected. If the route to the target leads to such a device, a packet with a tag is accepted. If it leads to a port, a tag
  * proves nothing.
  *
  * If targets and clients share an interface, this check cannot distinguish them. Then the network's edge must drop packets from

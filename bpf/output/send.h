@@ -53,8 +53,8 @@ __noinline int send_link_local(struct rewrite *rewrite)
 }
 
 /*
- * Sends to a neighbour whose MAC the kernel resolves. The next hop is given explicitly: otherwise the kernel would use the
- * route for packets of this host itself, which other rules may lead elsewhere.
+ * Sends to a neighbour whose MAC the kernel resolves. The next hop is given explicitly. Otherwise the kernel would
+ * route the packet as a locally generated one, to which other routing rules may apply.
  */
 __noinline int send_to_neighbour(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {

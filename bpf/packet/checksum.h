@@ -8,7 +8,7 @@
 /* The delta for decrementing the TTL of IPv4. */
 #define TTL_DELTA ((__u16)~bpf_htons(0x0100))
 
-/* The delta for decrementing the hop limit of IPv6. Only a card's checksum of the whole packet covers that. */
+/* The delta for decrementing the hop limit of IPv6. Only a NIC's checksum of the whole packet covers that. */
 #define HOP_LIMIT_DELTA ((__u16)~bpf_htons(0x0001))
 
 static __always_inline __u16 checksum_fold(__u64 sum)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Small tools for arithmetic and memory, in the forms that the verifier and every architecture accept. */
+/* Arithmetic and memory helpers, written so that the verifier and every architecture accept them. */
 #ifndef WEIR_PACKET_COMPILER_H
 #define WEIR_PACKET_COMPILER_H
 
@@ -56,7 +56,10 @@ static __always_inline __u32 min_u32(__u32 one, __u32 other)
 	return one < other ? one : other;
 }
 
-/* The minimum of two numbers below 2^31. It has no branch, because in a loop the verifier would follow both sides in each turn. */
+/*
+ * The minimum of two numbers below 2^31. It has no branch, because in a loop the verifier would follow both paths in
+ * each iteration.
+ */
 static __always_inline __u32 branchless_min(__u32 one, __u32 other)
 {
 	__s32 difference = one - other, sign = difference >> 31;

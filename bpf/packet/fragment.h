@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Only the first fragment of a datagram has the ports, so they are stored for the later ones. This is done for all datagrams, also
- * for those that are not ours. So if a fragment is unknown, it has overtaken the first one, or that took another path.
+ * Only the first fragment of a datagram has the ports, so they are stored for the later fragments. This is done for all
+ * datagrams, even those that are not ours. So an unknown fragment has either overtaken the first fragment, or the first
+ * took another path.
  */
 #ifndef WEIR_PACKET_FRAGMENT_H
 #define WEIR_PACKET_FRAGMENT_H

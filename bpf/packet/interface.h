@@ -37,7 +37,7 @@ static __always_inline __u32 bond_of(__u32 interface)
 	return link && link->master ? link->master : interface;
 }
 
-/* Whether an interface is attached only for the connections that it has, and takes no new ones. */
+/* Whether an interface stays attached only for its existing connections, and accepts no new ones. */
 __noinline bool is_retiring(__u32 interface)
 {
 	struct retiring_link key = { .interface = bond_of(interface) };
@@ -74,7 +74,7 @@ static __always_inline __u64 local_mac_key(const void *frame, __u32 interface)
 }
 
 /*
- * Whether a frame is for this host. A promiscuous card or a flooding switch also delivers frames for other hosts; forwarding
+ * Whether a frame is for this host. A promiscuous NIC or a flooding switch also delivers frames for other hosts; forwarding
  * them would duplicate the work of the host that they are for. The frame has at least eight bytes.
  */
 static __always_inline bool is_for_this_host(const void *frame, __u32 interface, const struct settings *settings)

@@ -9,7 +9,7 @@
 #define FRESH_TTL 64
 #define FLOW_LABEL 0xfffff
 
-/* What a header says besides its addresses. */
+/* The fields of an IP header other than its addresses. */
 struct ip_fields {
 	__u32 label; /* IPv6 */
 	__u16 payload_length;

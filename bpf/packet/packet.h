@@ -100,7 +100,7 @@ static __always_inline void key_reverse(struct flow_key *to, const struct flow_k
 	to->destination_port = from->source_port;
 }
 
-/* As a member of a packed header, it would be read byte by byte. */
+/* Reads the EtherType with one load. As a member of a packed struct, it would be read byte by byte. */
 static __always_inline __be16 ethertype(const struct ethhdr *ethernet)
 {
 	return *(const __be16 *)((const void *)ethernet + offsetof(struct ethhdr, h_proto));
@@ -121,8 +121,7 @@ static __always_inline struct tcphdr *tcp_header(const hook_context *context, co
 {
 	__u32 offset = packet->transport;
 
-	barrier_var(
-		offset); /* or the compiler reuses a copy from the stack, whose bounds older verifiers do not know */
+	barrier_var(offset); /* prevents reuse of a stack copy, whose bounds old verifiers lose */
 	return packet_at(context, offset, sizeof(struct tcphdr));
 }
 

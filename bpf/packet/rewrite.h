@@ -5,7 +5,7 @@
 
 #include "packet/checksum.h"
 
-/* Describes the change of one end. Addresses have so many words, which is a constant. */
+/* Sets the rewrite of one end. words is the address length, and must be a compile-time constant. */
 static __always_inline void end_rewrite_set(struct end_rewrite *end, int words, const __be32 *old_address,
 					    __be16 old_port, const __be32 *address, __be16 port)
 {
@@ -42,13 +42,13 @@ static __always_inline __u32 ip_header_length(__u8 family)
 	return family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);
 }
 
-/* How many bytes a packet grows by. */
+/* The number of bytes that a tunnel adds to a packet. */
 static __always_inline __u32 tunnel_overhead(struct tunnel tunnel)
 {
 	return tunnel.family ? ip_header_length(tunnel.family) + (tunnel.port ? sizeof(struct udphdr) : 0) : 0;
 }
 
-/* Writes the addresses into the IP header at an offset. A routed packet also loses one from its TTL. */
+/* Writes the addresses into the IP header at an offset. Also decrements the TTL of a routed packet. */
 static __always_inline bool rewrite_network(hook_context *context, __u8 family, __u32 offset,
 					    const struct end_rewrite *source, const struct end_rewrite *destination,
 					    bool routed)

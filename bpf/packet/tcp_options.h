@@ -56,7 +56,10 @@ __noinline int option_find(hook_context *context, __u32 transport, __u32 kind)
 	return 0;
 }
 
-/* Overwrites a byte of an option. Returns the delta of the checksum, in whose words a byte at an odd offset is the second. */
+/*
+ * Overwrites a byte of an option with a NOP, and returns the checksum delta. A byte at an odd offset is the second byte
+ * of its checksum word.
+ */
 __noinline int option_byte_erase(hook_context *context, __u32 at)
 {
 	__u8 *byte = packet_at(context, at_most(at, HEADERS_MAX + 1), 1);

@@ -4,7 +4,7 @@
  * variant 1, in which the packet follows the UDP header (draft-ietf-intarea-gue-09 section 4). The UDP checksum is 0, as
  * RFC 6935 allows for tunnels also in IPv6: the inner packet has its own.
  *
- * The UDP source port and the flow label differ from flow to flow, so that routers and the target's card can spread them.
+ * The UDP source port and the flow label differ from flow to flow, so that routers and the target's NIC can spread them.
  */
 #ifndef WEIR_PACKET_TUNNEL_H
 #define WEIR_PACKET_TUNNEL_H

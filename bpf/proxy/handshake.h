@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The step of balance() for a flow that owes its target the PROXY header, see mode/proxy_protocol.h. It runs only at TC, because
+ * The step of balance() for a flow whose PROXY header is not acknowledged yet, see mode/proxy_protocol.h. It runs only at TC, because
  * one packet may have to become two.
  *
- * The client's first packet after the SYN-ACK becomes the header, so a target that speaks first does not wait. No timer is needed to
+ * The client's first packet after the SYN-ACK becomes the header, so a target that sends first does not wait. No timer is needed to
  * repeat the header: without it, the target repeats its SYN-ACK or the client its data, and each makes the client send a packet.
  *
  * Until the target has acknowledged the header, no data passes without it. A busy target may have dropped the header, and if it uses SYN
@@ -103,7 +103,10 @@ __noinline enum step track_request_before_header(hook_context *context, struct s
 	return send_header_or_wait(context, scratch, (has_data || tcp->fin) && !is_below, settings);
 }
 
-/* A target that accepts a SYN has forgotten all earlier connections of these ports. Their flows would let any bytes pass. */
+/*
+ * A target that accepts a SYN has forgotten all earlier connections of these ports. Their flows must end, because they
+ * would forward data without a header.
+ */
 static __always_inline void end_earlier_flows(struct scratch *scratch)
 {
 	int id = flow_find(&scratch->entry, DIRECTION_REPLY, CONFIRMED | SHADOWED);

@@ -14,7 +14,7 @@
 
 #include "select/load.h"
 
-#define LIMIT_TRIES 8 /* each one that fails has lost against a connection on another CPU */
+#define LIMIT_TRIES 8 /* a try fails only if another CPU has changed the bucket meanwhile */
 
 enum limit_action {
 	LIMIT_TAKE, /* takes a token */
@@ -22,9 +22,9 @@ enum limit_action {
 };
 
 /*
- * Takes a token from a bucket, and returns false if it is empty. A time further ahead than the capacity allows was written at
- * another rate, and the bucket starts full again. The clock is read after the bucket: with an older time, a bucket that another CPU
- * has just emptied would look like that too.
+ * Takes a token from a bucket, and returns false if it is empty. A time beyond the capacity was written at another
+ * rate, and resets the bucket to full. The clock is read after the bucket, because with an older time, a bucket that
+ * another CPU has just emptied would be reset too.
  */
 static __always_inline bool limit_take(__u64 *full_at, __u64 rate, __u64 cost, __u64 capacity, enum limit_action action)
 {
@@ -80,7 +80,7 @@ static __always_inline bool limit_target(__u32 target, const struct settings *se
 	return !full_at || limit_take(full_at, settings->target_rate, cost, cost * settings->target_burst, action);
 }
 
-/* A limit that counts only handshakes leaves UDP alone. */
+/* A limit that counts only handshakes does not apply to UDP. */
 static __always_inline bool limit_applies(bool source, const struct flow_entry *entry, const struct settings *settings)
 {
 	return entry->flow.protocol == IPPROTO_TCP ||

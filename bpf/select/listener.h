@@ -43,7 +43,7 @@ static __always_inline bool cannot_be_vip(const struct settings *settings, const
 	return settings->no_vips[sum >> 5 & 3] >> (sum & 31) & 1;
 }
 
-/* Whether a packet may be a client's, for a listener or for a flow that one has opened. */
+/* Whether a packet may be a client's request, for a listener or for an existing flow. */
 static __always_inline bool may_be_request(const struct settings *settings, const struct flow_key *key)
 {
 	return !cannot_be_vip(settings, key->destination) && to_listener_port(key);
@@ -94,7 +94,7 @@ static __always_inline const struct service *listener_at(const __be32 *address, 
 	return service ?: bpf_map_lookup_elem(&ranges, &key);
 }
 
-/* A global function, so that the key of its lookup takes none of the callers' stack. */
+/* A global function, so that the lookup key is not on the callers' stack. */
 __noinline bool is_for_own_address(struct packet *packet)
 {
 	return packet && is_own_address(packet->family, packet->key.destination);

@@ -46,7 +46,7 @@ static __always_inline bool is_target_full(__u32 target, const struct settings *
 	return settings->flags & SETTINGS_LIMIT_CONNECTIONS && load_is_full(load_of(target));
 }
 
-/* Two CPUs that meet at the turn of a second may lose some pending handshakes, which does no harm. */
+/* If two CPUs race when the second changes, some pending handshakes may be lost, which is harmless. */
 static __always_inline void load_add_pending(__u32 target, __u32 now)
 {
 	struct load *load = load_of(target);

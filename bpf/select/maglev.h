@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Selects the target of a new flow. It depends only on the flow's key and on Maglev tables, so all nodes select the same. pool.h has the other ways. */
+/*
+ * Selects the target of a new flow by hash. The result depends only on the flow's key and on the Maglev tables, so all
+ * nodes select the same target. pool.h has the other algorithms.
+ */
 #ifndef WEIR_SELECT_MAGLEV_H
 #define WEIR_SELECT_MAGLEV_H
 

@@ -14,9 +14,9 @@
 
 #define MEMBERS_SHARE 16
 #define MEMBERS_MIN_SLOTS (4 * MEMBERS_SHARE) /* smaller tables have no list; a single target has one slot */
-#define MEMBERS_UNLISTED 0xffff /* in place of the first count: the list would not fit beside so small a table */
+#define MEMBERS_UNLISTED 0xffff /* replaces the first count if the table is too small for its list to fit */
 #define MEMBERS_STEPS 15 /* of a binary search among 16,384 targets */
-#define MEMBERS_SEARCHED 1024 /* a group has no more, unless its names have many addresses */
+#define MEMBERS_SEARCHED 1024 /* the most targets in a group, unless its host names have many addresses */
 #define SLOTS_IN_PART 96 /* searched in one call, because the verifier follows each iteration of a loop */
 #define PARTS_SEARCHED 86 /* enough for 8,209 slots, the largest table whose list may not fit */
 
@@ -106,13 +106,13 @@ __noinline bool is_member(__u32 offset, __u32 size, __u32 target, bool or_draini
 	return list.active ? list_has(list, target, or_draining) : has_slot(offset, size, target);
 }
 
-/* The same for callers that have little stack left. It is false for a table without a list. */
+/* is_member() for callers that have little stack left. Returns false for a table without a list. */
 __noinline bool is_in_list(struct choice *choice, __u32 target, bool or_draining)
 {
 	return choice && list_has(member_list_of(choice->slice), target, or_draining);
 }
 
-/* The active member number n of a table, wrapping around; -1 if the table has no list. */
+/* Returns the nth active member of a table, wrapping around, or -1 if the table has no list. */
 __noinline int nth_member(__u32 offset, __u32 size, __u32 n)
 {
 	struct member_list list = member_list_of((struct group){ offset, size });
@@ -120,7 +120,10 @@ __noinline int nth_member(__u32 offset, __u32 size, __u32 n)
 	return list.active ? member_word(list.first + n % list.active) : -1;
 }
 
-/* The member number n of a table, active or draining; -1 after the last. The only target of a table needs no list. */
+/*
+ * Returns the nth member of a table, active or draining, or -1 after the last. A table with a single target has no
+ * list.
+ */
 static __always_inline int listed_member(struct group slice, __u32 n)
 {
 	struct member_list list = member_list_of(slice);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Stored persistence: a table of the server that each client has. It names a host and not a target, so that proxies for several
- * ports can share it, and so that it means the same on all nodes.
- * flow/persistence.h writes it.
+ * Stored persistence: a table that binds each client to a server. An entry holds a host address instead of a target
+ * index, so that proxies for several ports can share it and it is valid on all nodes. flow/persistence.h writes the
+ * table.
  */
 #ifndef WEIR_SELECT_PERSISTENCE_H
 #define WEIR_SELECT_PERSISTENCE_H
@@ -11,7 +11,10 @@
 #include "select/members.h"
 #include "select/persistence_key.h"
 
-/* The member number n of a table, counting the draining ones, if it is on the stored server; 0 if it is not, -1 after the last. */
+/*
+ * Returns the nth member of a table, including draining ones, if it is on the stored server. Returns 0 if it is not,
+ * and -1 after the last.
+ */
 __noinline int member_on_server(struct choice *choice, struct persistence *stored, __u32 n)
 {
 	const struct target *target;
@@ -39,7 +42,10 @@ __noinline int latest_target(struct persistence *stored)
 	return known ? (__u16)*known : -1;
 }
 
-/* The target of a group on the stored server; -1 if that has failed or is gone. A drained one keeps its clients. */
+/*
+ * Returns the group's target on the stored server, or -1 if that target has failed or was removed. A draining target
+ * keeps its clients.
+ */
 static __always_inline int stored_target(struct choice *choice, struct persistence *stored)
 {
 	int latest = latest_target(stored);
@@ -57,8 +63,8 @@ static __always_inline int stored_target(struct choice *choice, struct persisten
 }
 
 /*
- * Round robin and least connections would scatter the first connections of a client if it opens several at once. So the first
- * choice is cached for a second or two. A flood can only make this cache forget.
+ * Round robin and least connections would scatter a new client's simultaneous connections, so the first choice is
+ * cached for a second or two. At worst, a flood evicts entries from this cache.
  */
 static __always_inline struct first_choice *first_choice_of(__u32 client)
 {
@@ -67,7 +73,10 @@ static __always_inline struct first_choice *first_choice_of(__u32 client)
 	return bpf_map_lookup_elem(&first_choices, &index);
 }
 
-/* The target that a client is kept with, or -1. Without one, the choice gets what the first connection of a client needs. */
+/*
+ * Returns the target that a client is bound to. If there is none, returns -1 and prepares the choice for the client's
+ * first connection.
+ */
 __noinline int persistent_target(struct packet *packet, struct service *service, struct choice *choice)
 {
 	const struct settings *settings = settings_find();

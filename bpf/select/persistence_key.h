@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* What the reader and the writer of stored persistence share, see select/persistence.h. */
+/*
+ * Helpers shared by select/persistence.h, which reads the persistence table, and flow/persistence.h, which writes it.
+ */
 #ifndef WEIR_SELECT_PERSISTENCE_KEY_H
 #define WEIR_SELECT_PERSISTENCE_KEY_H
 

@@ -4,7 +4,7 @@
  *
  * 1. :allow and :deny.
  * 2. Stored persistence.
- * 3. The algorithm. For round robin the node fills the table with the targets in their turns, and a counter names the slot.
+ * 3. The algorithm. For round robin the node fills the table with the targets in rotation, and a counter selects the slot.
  * 4. :max-connections. In place of a target that is filling up, the least loaded one with room is taken.
  *
  * pool_select() changes nothing, because the packet may repeat an earlier one, or come again at TC. pool_commit() follows a new flow.
@@ -15,7 +15,7 @@
 #include "select/access.h"
 #include "select/persistence.h"
 
-#define LEAST_SAMPLE 64 /* in a larger group, least connections compares so many targets with room */
+#define LEAST_SAMPLE 64 /* in a larger group, least connections compares only this many targets */
 
 /* Whether pool_select() must choose for a listener. */
 static __always_inline bool is_pooled(const struct service *service, const struct settings *settings)
@@ -24,7 +24,7 @@ static __always_inline bool is_pooled(const struct service *service, const struc
 	       settings->flags & SETTINGS_LIMIT_CONNECTIONS;
 }
 
-/* Equal groups have one number, so the proxy keeps their turns apart. */
+/* Returns the round robin counter. Identical groups share a number, so the index includes the proxy. */
 static __always_inline __u64 *turn_of(const struct packet *packet, const struct service *service,
 				      const struct choice *choice)
 {
@@ -37,14 +37,17 @@ static __always_inline __u64 *turn_of(const struct packet *packet, const struct 
 struct search {
 	struct member_list list;
 	__u32 now;
-	__u32 load; /* this and the next two are of the best target so far; that has the weight 0 while there is none */
+	__u32 load; /* this and the next two describe the best target so far; weight 0: none yet */
 	__u16 weight;
 	__u16 target;
-	__u16 preferred; /* wins against equal loads, so that these are spread by the weights */
+	__u16 preferred; /* wins ties, so that equal loads are spread by weight */
 	bool has_room; /* the best target is not filling up */
 };
 
-/* Compares the active member number n with the best so far, and returns whether any has room to spare. It does not divide, which is slow. */
+/*
+ * Compares the nth active member with the best so far, and returns whether the best has spare capacity. Avoids
+ * division, which is slow.
+ */
 __noinline bool compare_member(struct search *search, __u32 n)
 {
 	const struct load *load;
@@ -99,8 +102,7 @@ __noinline int pool_select(struct packet *packet, struct service *service, struc
 
 	if (!packet || !service || !choice || !settings)
 		return -REASON_NO_TARGET;
-	if (!is_syn(packet) &&
-	    !is_udp(packet)) /* the connection has its target already, and only a guess can find it */
+	if (!is_syn(packet) && !is_udp(packet)) /* an existing connection, whose target can only be guessed */
 		return index >= 0 ? index : (__u16)slot_target(choice->slice.offset + choice->slot);
 	if (index >= 0)
 		return is_target_full(index, settings) ? -REASON_TARGET_FULL : index;
@@ -120,7 +122,7 @@ __noinline int pool_select(struct packet *packet, struct service *service, struc
 	return index < 0 ? -REASON_TARGET_FULL : index;
 }
 
-/* Notes that a new flow has taken this choice. */
+/* Updates round robin, the first choice and the pending count for a new flow. */
 __noinline int pool_commit(struct packet *packet, struct service *service, struct choice *choice, __u32 target)
 {
 	const struct settings *settings = settings_find();

@@ -28,7 +28,7 @@
 #include "flow/confirm.h"
 #include "sni/hello_table.h"
 
-/* The result of each step: it names what happens to the packet next. */
+/* The result of each step of bind(), which selects the next step. */
 enum bind_step {
 	BIND_ANSWER_SYN,
 
@@ -42,7 +42,7 @@ enum bind_step {
 	BIND_REPLAY,
 	BIND_REPORT_MSS,
 
-	/* These give the verdict. */
+	/* These steps produce the verdict. */
 	BIND_ANSWER, /* binding->out goes back to the sender, and binding->reason is counted */
 	BIND_DROP, /* binding->reason is counted */
 	BIND_REDIRECTED,
@@ -59,7 +59,7 @@ static __always_inline enum bind_step bind_drop(struct hello_scratch *binding, e
 	return BIND_DROP;
 }
 
-/* The packet is not needed any more. */
+/* Drops a packet that has been fully processed. */
 static __always_inline enum bind_step bind_consume(struct hello_scratch *binding)
 {
 	return bind_drop(binding, REASON_HELLO_TAKEN);

@@ -32,8 +32,8 @@ __noinline bool is_duplicate_syn(struct hello_scratch *binding)
 }
 
 /*
- * A SYN may be forged, so it does not end the flow that has its addresses and ports. It flags that flow, whose packets then come here
- * until one has the cookie or shows that the flow goes on.
+ * A SYN may be forged, so it does not end an existing flow with the same addresses and ports. It flags that flow
+ * instead, whose packets then come to this program until one has the cookie or shows that the old connection continues.
  */
 static __always_inline void flag_reopening(struct flow_entry *entry, struct hello_scratch *binding)
 {
@@ -104,7 +104,7 @@ static __always_inline bool belongs_to(const struct hello *hello, const struct s
 	       (segment->flags & TCP_RST || (segment->flags & TCP_ACK && segment->acknowledgment == hello->cookie + 1));
 }
 
-/* Whether a client that may still be silent asks if its connection is alive (RFC 9293 section 3.8.4). */
+/* Whether a segment is a keepalive of a client whose hello is still being read (RFC 9293 section 3.8.4). */
 static __always_inline bool is_keepalive(const struct hello *hello, const struct segment *segment)
 {
 	return hello->stage == STAGE_READING && is_plain_ack(segment) && segment->length <= 1 &&
@@ -112,13 +112,16 @@ static __always_inline bool is_keepalive(const struct hello *hello, const struct
 	       !(segment->flags & (TCP_FIN | TCP_PSH));
 }
 
-/* Whether a segment of another connection is dropped. Once the target has answered, it can judge all but an RST, which ends the flow. */
+/*
+ * Whether a segment of another connection is dropped. Once the target has answered, only an RST is dropped, because it
+ * would end the flow.
+ */
 static __always_inline bool blocks_foreign(const struct hello *hello, const struct segment *segment)
 {
 	return hello->stage == STAGE_REPLAYING ? segment->flags & TCP_RST : hello->stage != STAGE_DONE;
 }
 
-/* What the cookie says about a segment that belongs to no hello. */
+/* The result of the cookie check for a segment that belongs to no hello. */
 enum cookie_match {
 	COOKIE_NONE,
 	COOKIE_FIRST_SEGMENT, /* it begins a connection */
@@ -146,7 +149,10 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 	flow = id < 0 ? NULL : flow_at(id);
 	if (!offset) /* if no SYN has come since a spliced flow began, this is that flow's own cookie */
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
-	/* The flow goes on, unless it has begun to close: then its last packets may still follow the next connection's SYN. */
+	/*
+	 * The old connection continues, unless it has begun to close: then its last packets may still follow the next
+	 * connection's SYN.
+	 */
 	if (flow && flow->flags == FLOW_REOPENING && offset > HELLO_ROOM)
 		flow_change(id, flow_word(&scratch->entry.flow), ON_REOPENING_ENDED, 0);
 	if (flow && !(flow->flags & FLOW_REOPENING && target_may_have_closed(flow)))
@@ -181,7 +187,10 @@ __noinline enum bind_step match_client(struct scratch *scratch, struct hello_scr
 	return BIND_BALANCE;
 }
 
-/* As end_previous_flow(), for the records that are not confirmed here. The target's next packet would promote a peer's. */
+/*
+ * Like end_previous_flow(), for unconfirmed records. A shadow must be removed, or the target's next packet would
+ * promote it.
+ */
 static __always_inline void remove_previous_records(struct hello *hello, struct flow_entry *entry)
 {
 	if (record_peek(entry, DIRECTION_FORWARD, GUESTS | SHADOWED)) {
@@ -192,7 +201,7 @@ static __always_inline void remove_previous_records(struct hello *hello, struct 
 	record_remove(entry, HALF_OPEN);
 }
 
-/* Gives a place in the table to a connection whose cookie is valid. */
+/* Allocates a hello for a connection whose cookie is valid. */
 __noinline enum bind_step open_hello(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {
 	const struct settings *settings = settings_find();
@@ -231,7 +240,7 @@ static __always_inline enum bind_step abort_hello(struct hello *hello, struct he
 	return bind_reset(binding, reason);
 }
 
-/* Reads on in the buffered bytes, and decides whether to wait for more. */
+/* Continues parsing the buffered bytes, and decides whether to wait for more. */
 static __always_inline enum bind_step read_hello(struct hello *hello, struct hello_scratch *binding,
 						 const struct settings *settings)
 {

@@ -19,7 +19,7 @@ static __always_inline bool confirm_spliced(struct scratch *scratch, __u8 fins)
 	return result == CONFIRM_DONE || result == CONFIRM_TABLE_FULL;
 }
 
-/* Whether the target's packet acknowledges the SYN, which a PROXY header has moved. */
+/* Whether the target's packet acknowledges the SYN, whose sequence number is shifted if there is a PROXY header. */
 static __always_inline bool acknowledges_syn(struct scratch *scratch, const struct hello_scratch *binding,
 					     const struct hello *hello)
 {
@@ -32,7 +32,7 @@ static __always_inline bool owes_bytes(const struct hello *hello, const struct f
 	return hello->owed || flow->mode & MODE_PROXY;
 }
 
-/* The target has answered the SYN with anything but its SYN-ACK. */
+/* Handles a target's answer to the SYN that is not the expected SYN-ACK. */
 static __always_inline enum bind_step handle_refusal(hook_context *context, struct scratch *scratch,
 						     struct hello_scratch *binding, struct hello *hello)
 {
@@ -44,7 +44,7 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 			hello->tries = 0;
 			hello_set_timer(hello, jiffies());
 			hello_inject(context, hello, hello->spans[0].to,
-				     0); /* as the tick would, which makes the next SYN */
+				     0); /* like the tick, this triggers the next SYN */
 			return bind_drop(binding, REASON_SYN_REFUSED);
 		}
 		/* The client accepts an RST only with the exact sequence number that it expects (RFC 5961 section 3.2). */
@@ -108,7 +108,7 @@ __noinline enum bind_step match_target(hook_context *context, struct scratch *sc
 	return BIND_BALANCE;
 }
 
-/* Gives the flow the differences between the two handshakes. Returns the reason if the SYN-ACK must be dropped. */
+/* Stores the sequence offset and the window scales of the splice. Returns the reason if the SYN-ACK must be dropped. */
 __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hello, struct segment *syn_ack)
 {
 	const struct settings *settings = settings_find();
@@ -136,7 +136,10 @@ __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hel
 	return record_write(entry, HALF_OPEN) ? REASON_NONE : REASON_HELLO_DROPPED;
 }
 
-/* Learns from a SYN-ACK what later clients are offered. Returns whether this client may have been offered too large an MSS. */
+/*
+ * Updates the options for later clients from a SYN-ACK. Returns whether this client may have been offered too large an
+ * MSS.
+ */
 __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 {
 	struct target_options *learnt = hello ? target_options_of(hello->proxy, hello->arrival.family) : NULL;
@@ -151,7 +154,7 @@ __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 						      reading_timeout(hello, settings) + settings->syn_timeout);
 }
 
-/* The largest segment that both the target and the link to it take. */
+/* The largest segment that both the target and the link to it accept. */
 static __always_inline __u32 mss_to_target(const struct flow *flow, __u32 mss)
 {
 	const struct target_counters *target = counters_of(flow->target);
@@ -203,7 +206,10 @@ __noinline enum bind_step replay_hello(hook_context *context, struct hello_scrat
 	return binding->reports_mss ? BIND_REPORT_MSS : bind_consume(binding);
 }
 
-/* Tells the client the target's MSS as a router would (RFC 1191), because the target may drop larger segments silently. */
+/*
+ * Reports the target's MSS to the client with an ICMP error (RFC 1191), because the target may drop larger segments
+ * silently.
+ */
 __noinline enum bind_step report_mss(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {
 	struct hello *hello = current_hello(binding);

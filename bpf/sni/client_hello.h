@@ -23,7 +23,10 @@
 #define READ_ON -1
 #define READ_MORE -2 /* all bytes that have arrived are read */
 
-/* What is read next. All before FIELD_NAME are numbers. The values are fixed, because an upgrade copies readers. */
+/*
+ * The field that is read next. All fields before FIELD_NAME are numbers. The values are fixed, because an upgrade
+ * copies readers.
+ */
 enum field {
 	FIELD_MESSAGE, /* type and length */
 	FIELD_SESSION, /* the length of each of these four */
@@ -50,7 +53,10 @@ static __always_inline int read_proxy_header(struct hello_reader *reader, __u8 f
 	return header == PROXY_HEADER_INVALID ? HELLO_NOT_TLS : READ_ON;
 }
 
-/* Expects a field of so many bytes after skipping others. A hello may end before its extensions, and between them. */
+/*
+ * Prepares to skip some bytes and then read a field of this size. A hello may end before its extensions, and between
+ * them.
+ */
 static __always_inline int reader_expect(struct hello_reader *reader, __u32 skip, enum field field, __u32 bytes)
 {
 	if (skip + bytes > reader->left)
@@ -117,7 +123,10 @@ static __always_inline int read_record_header(struct hello_reader *reader, __u8 
 												      READ_ON;
 }
 
-/* False for a byte that no name has. A zero would cut the name short, and a star would match a wildcard route. */
+/*
+ * Appends a byte to the name, or returns false if it is invalid. A zero would cut the name short, and a star would
+ * match a wildcard route.
+ */
 static __always_inline bool read_name(struct hello *hello, __u8 byte)
 {
 	struct hello_reader *reader = &hello->reader;
@@ -132,7 +141,10 @@ static __always_inline bool read_name(struct hello *hello, __u8 byte)
 	return true;
 }
 
-/* Reads one byte, or skips some. These are global functions, so the verifier checks each once and not for each turn of the loops. */
+/*
+ * Reads one byte, or skips some. These are global functions, so the verifier checks each once and not for each loop
+ * iteration.
+ */
 __noinline int read_step(struct hello *hello)
 {
 	struct hello_reader *reader;
@@ -189,7 +201,10 @@ __noinline int hello_read(struct hello *hello)
 	return result;
 }
 
-/* Whether the client has sent anything but a whole PROXY header, which a balancer in front sends even for a silent client. */
+/*
+ * Whether the client has sent anything besides a complete PROXY header, which an upstream balancer sends even for a
+ * silent client.
+ */
 static __always_inline bool hello_has_begun(const struct hello *hello)
 {
 	__u32 beyond_gaps = 0;

@@ -20,8 +20,8 @@
 #define COOKIE_SACK 16
 
 /*
- * Eight sizes, packed into constants because a table would be one more map. The first is the least that Linux sends. They only count
- * when the exact MSS is lost, see exact_mss_slot().
+ * Eight MSS values, packed into constants because a table would be one more map. The first is the smallest that Linux
+ * sends. They are used only if the exact MSS is lost, see exact_mss_slot().
  */
 static __always_inline __u32 cookie_mss(__u32 cookie)
 {

@@ -97,7 +97,9 @@ __noinline int count_hello(__u32 proxy, __u32 outcome)
 	return 0;
 }
 
-/* Frees the place. The outcome is counted only for a hello that was still being read: the others have been counted. */
+/*
+ * Frees a hello. The outcome is counted only if the hello was still being read; otherwise it has been counted already.
+ */
 __noinline int hello_end(struct hello *hello, __u32 outcome)
 {
 	struct hello_set *set = hello ? set_of(hello->hash) : NULL;
@@ -126,8 +128,8 @@ __noinline int oldest_way(struct hello_set *set)
 }
 
 /*
- * Where a set notes the cookie of a hello that was evicted with acknowledged bytes. Its client will not retransmit them and would wait
- * in vain, so it gets an RST. An empty note is 0.
+ * Returns the slot that records the cookie of a hello that was evicted with acknowledged bytes. Its client will not
+ * retransmit them and would wait forever, so it gets an RST. An empty slot is 0.
  */
 static __always_inline __u32 *eviction_note(struct hello_set *set, __u32 hash)
 {
@@ -142,7 +144,10 @@ static __always_inline bool was_evicted(__u32 hash, const struct segment *segmen
 	return cookie && is_plain_ack(segment) && segment->acknowledgment == cookie + 1;
 }
 
-/* Makes an empty hello and returns its way. It replaces the one in this way, as hello_find() gives it, or else the oldest. */
+/*
+ * Allocates an empty hello and returns its way. It replaces the hello in the way that hello_find() returned, or else
+ * the oldest.
+ */
 __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 {
 	struct hello_set *set = set_of(hash);

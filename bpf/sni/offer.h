@@ -3,7 +3,7 @@
  * The TCP options that clients are offered before their target is known. Window scales can be translated later, but the MSS and SACK
  * cannot. So a proxy learns what its targets decline, and does not offer that for a day.
  *
- * SACK matters because a client that was promised it takes no duplicate ACK without SACK blocks for a loss, and waits for its timeout
+ * SACK matters because a client that was promised it does not treat duplicate ACKs without SACK blocks as a loss, and waits for its timeout
  * each time. Linux declines SACK and window scaling whenever it answers a SYN without timestamps by a SYN cookie.
  */
 #ifndef WEIR_SNI_OFFER_H

@@ -36,7 +36,10 @@ static __always_inline bool breaks_signature(const char *signature, __u32 length
 	return index < length && byte != (__u8)((index < 8 ? low : high) >> 8 * (index % 8));
 }
 
-/* Reads the next byte. When the header is complete, reader->at stands behind it, maybe beyond the bytes that have come. */
+/*
+ * Reads the next byte. When the header is complete, reader->at points past it, possibly beyond the bytes received so
+ * far.
+ */
 static __always_inline enum proxy_header proxy_header_read(struct hello_reader *reader, __u8 first_byte, __u8 byte)
 {
 	__u32 index = reader->at++;

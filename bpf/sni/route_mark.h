@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Which SNI route a flow took, for lists of connections. No packet needs that and the record is full, so an array by flow id has it.
+ * Records each flow's SNI route for connection lists. The flow record is full, so the route is kept in an array by flow id.
  *
  * A mark is the hash of the route's name, XOR the flow's sequence offset. Marks are never cleared: a later flow with the same id has
  * another offset, with which the mark gives no route's hash. Later versions read marks, so the formula is fixed.

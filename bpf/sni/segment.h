@@ -17,7 +17,7 @@
 #define MSS_DEFAULT_V6 1220
 #define MSS_MIN \
 	256 /* the least that a target can ask for, and Linux's min_adv_mss; it bounds the segments of a replay */
-#define SYN_OPTION_BYTES 12 /* bytes */
+#define SYN_OPTION_BYTES 12 /* MSS, SACK permitted and window scale */
 
 static __always_inline __u32 default_mss(__u8 family)
 {
@@ -189,8 +189,8 @@ __noinline int headers_write(hook_context *context, struct arrival *arrival, str
 }
 
 /*
- * Rewrites the packet into a segment that goes the way of this arrival, or as an answer the opposite way. Its data come from the hello.
- * False: the kernel has refused.
+ * Rewrites the packet into a segment in the arrival's direction, or in the opposite direction if is_answer is set. The
+ * data comes from the hello. Returns false if a kernel helper fails.
  */
 __noinline bool segment_write(hook_context *context, struct arrival *arrival, struct segment *segment, bool is_answer,
 			      struct hello *hello)

@@ -17,7 +17,9 @@ static __always_inline bool is_due(__u32 time)
 	return (__s32)(jiffies() - time) >= 0;
 }
 
-/* Whether at most so many jiffies have passed since then. Unlike elapsed(), it does not take a very old time for the present. */
+/*
+ * Whether at most this many jiffies have passed. Unlike elapsed(), it does not mistake a very old time for the present.
+ */
 static __always_inline bool is_recent(__u32 time, __u32 duration)
 {
 	return jiffies() + 1 - time <= duration;
@@ -34,7 +36,7 @@ static __always_inline void tick_start(hook_context *context, const struct setti
 	bpf_clone_redirect(context, state->interface, 0);
 }
 
-/* Returns the number of segments that it has injected: 0 or 1. */
+/* Injects a segment for a hello that is due. Returns the number of injected segments: 0 or 1. */
 __noinline int hello_wake(hook_context *context, __u32 set, __u32 way)
 {
 	const struct settings *settings = settings_find();
@@ -65,7 +67,10 @@ __noinline int set_wake(hook_context *context, __u32 index)
 	return sent;
 }
 
-/* Wakes the hellos that are due, and sends the tick on. If several ticks were started at once, they share the cursor. */
+/*
+ * Wakes the hellos that are due, and loops the tick again. If several ticks were started at once, they share the
+ * cursor.
+ */
 static __always_inline int tick(hook_context *context)
 {
 	struct hello_state *state = hello_state_find();
