@@ -15,7 +15,7 @@
 #include "guest.h"
 
 #define BUCKETS 256 /* of the flow table that are used */
-#define SLOTS_IN_WORD 4 /* as in bpf/abi/maps.h */
+#define SLOTS_IN_WORD 4 /* as in bpf/abi/config_maps.h */
 #define LISTENER_PORT 80
 #define TARGET_PORT 8080
 #define CLIENT "\x02\0\0\0\0\x02" /* the neighbours' MACs end as their addresses do */
