@@ -152,7 +152,7 @@ static __always_inline void track_close(hook_context *context, const struct scra
  * After a client's RST, the next connection from its port needs a new selection: round robin, connection limits and
  * retries apply to it.
  */
-static __always_inline bool chooses_anew(const struct flow *flow, const struct service *service)
+static __always_inline bool needs_new_selection(const struct flow *flow, const struct service *service)
 {
 	const struct settings *settings = settings_find();
 
@@ -172,7 +172,7 @@ static __always_inline bool syn_replaces(const struct flow *flow, bool is_stale)
 static __always_inline bool syn_opens_second_flow(struct packet *packet, const struct flow *flow,
 						  const struct service *service, bool is_stale)
 {
-	return mode_reopens(flow, service) || chooses_anew(flow, service) ||
+	return mode_reopens(flow, service) || needs_new_selection(flow, service) ||
 	       !may_serve(packet, flow->target, is_stale ? SERVES_IF_SELECTED : SERVES_NEW);
 }
 

@@ -141,7 +141,7 @@ static __always_inline enum fast_result classify_handshake(const struct packet *
 
 /* Forwards a packet of the flow that was found. The mode is a compile-time constant, so each mode gets its own code. */
 static __always_inline int forward_found(hook_context *context, const struct packet *packet,
-					 const struct established *found, enum direction direction, enum flow_mode way,
+					 const struct established *found, enum direction direction, enum flow_mode mode,
 					 const struct settings *settings)
 {
 	struct target_counters *counters = counters_of(found->flow->target);
@@ -154,18 +154,18 @@ static __always_inline int forward_found(hook_context *context, const struct pac
 	if (!hop || must_defer_to_tc(packet, hop))
 		return SLOW_PATH;
 
-	mode_rewrite(&rewrite, found->flow, (const void *)(found->flow + 1), packet->family, direction, way);
+	mode_rewrite(&rewrite, found->flow, (const void *)(found->flow + 1), packet->family, direction, mode);
 	if (!flow_is_unchanged(found->flow, found->word, rewrite_dependency(&rewrite)))
 		return SLOW_PATH;
-	if (mode_keeps_addresses(way) ? packet->bytes + tunnel_overhead(rewrite.tunnel) > hop->mtu :
-					!mode_translate_fast(context, packet, &rewrite, &mode_delta))
+	if (mode_keeps_addresses(mode) ? packet->bytes + tunnel_overhead(rewrite.tunnel) > hop->mtu :
+					 !mode_translate_fast(context, packet, &rewrite, &mode_delta))
 		return SLOW_PATH;
 
 	if ((__s32)(now - found->flow->seen) >= (__s32)settings->hz)
 		found->flow->seen = now;
 	if (settings->flags & SETTINGS_TOTALS)
 		totals_count(found->id, found->flow, direction, packet->bytes);
-	if (mode_keeps_addresses(way))
+	if (mode_keeps_addresses(mode))
 		return count_and_send(mode_forward_fast(context, packet, &rewrite, hop), packet, found->flow, direction,
 				      hop, counters);
 	return translate_and_send(context, packet, found->flow, &rewrite, hop, mode_delta, counters);

@@ -247,7 +247,8 @@ __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 	reason = assign_target(scratch, settings) ?: flow_begin(context, scratch, settings);
 	if (reason)
 		return refuse_opening(scratch, reason);
-	if ((mode_owes_header(&entry->flow) && !hook_sends_headers()) || !route_request(context, scratch, settings))
+	if ((mode_header_is_pending(&entry->flow) && !hook_sends_headers()) ||
+	    !route_request(context, scratch, settings))
 		return STEP_DEFER;
 	if (is_pooled(&scratch->service, settings) && !is_in(PICKED_UP, entry->flow.state) &&
 	    flow_find(entry, DIRECTION_FORWARD, HALF_OPEN) < 0)
@@ -264,7 +265,7 @@ __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 		return STEP_TAKE_PORT;
 	switch (half_open_insert(entry)) {
 	case INSERT_DONE:
-		return mode_owes_header(&entry->flow) ? STEP_TRACK_HEADER : STEP_TRANSLATE;
+		return mode_header_is_pending(&entry->flow) ? STEP_TRACK_HEADER : STEP_TRANSLATE;
 	case INSERT_EXISTS:
 		return handle_repeated_open(scratch, chosen);
 	case INSERT_REPLY_TAKEN:

@@ -161,7 +161,7 @@ __noinline bool trace_unquote(hook_context *context, struct scratch *scratch)
 }
 
 /* Stops a trace that has timed out, and returns whether tracing is still on. */
-static __always_inline bool trace_goes_on(void)
+static __always_inline bool trace_is_active(void)
 {
 	struct settings *settings = (struct settings *)settings_find();
 
@@ -183,7 +183,7 @@ __noinline bool trace_begin(hook_context *context, struct scratch *scratch, enum
 	if (!scratch || !tracing || !settings)
 		return false;
 	tracing->is_active = false;
-	if (!trace_goes_on())
+	if (!trace_is_active())
 		return false;
 	step = hook_parse(context, scratch, hook == TRACE_EGRESS);
 	if ((step != STEP_FIND_CONFIRMED && (step != STEP_ICMP || !trace_unquote(context, scratch))) ||

@@ -161,7 +161,7 @@ __noinline enum step find_unconfirmed_request(hook_context *context, struct scra
 		packet_key(scratch, DIRECTION_FORWARD);
 	}
 	/* A listener with an address takes every packet for that address, however it was delivered. */
-	if (service && !(service->flags & SERVICE_PICK_UP) && is_multicast(context, packet))
+	if (service && !(service->flags & SERVICE_HAS_VIP) && is_multicast(context, packet))
 		return refuse(scratch, REASON_NOT_UNICAST);
 	if (mode_hands_over_listener(service))
 		return STEP_HAND_OVER;
@@ -201,7 +201,7 @@ __noinline enum step track_unconfirmed_request(hook_context *context, struct scr
 		return STEP_GUARD_PROBE;
 	if (entry->flow.state == FLOW_SHADOWED)
 		return STEP_CONFIRM;
-	if (mode_owes_header(&entry->flow))
+	if (mode_header_is_pending(&entry->flow))
 		return STEP_TRACK_HEADER;
 	if (mode_may_reach_earlier(&scratch->packet, &entry->flow))
 		return refuse(scratch, REASON_BEFORE_HANDSHAKE);
@@ -255,7 +255,7 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 	if (packet->tcp_flags & TCP_RST && mode_may_repeat_syn(&entry->flow) &&
 	    is_from_target(context, packet, entry->flow.target))
 		return STEP_RETRY;
-	if (mode_owes_header(&entry->flow))
+	if (mode_header_is_pending(&entry->flow))
 		return STEP_TRACK_HEADER;
 	if (packet->flags & PACKET_LATER_FRAGMENT || !mode_reply_matters(packet, &entry->flow, settings))
 		return STEP_TRANSLATE;

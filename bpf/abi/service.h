@@ -47,6 +47,9 @@ enum service_flag {
 	SERVICE_ACCESS = 131072, /* :allow or :deny */
 };
 
+/* Exactly the listeners with a VIP pick up connections. This is an alias, because the ABI hash includes the names of enum values. */
+#define SERVICE_HAS_VIP SERVICE_PICK_UP
+
 #define FAMILY_SOURCES 16
 
 struct service {

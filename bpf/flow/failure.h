@@ -60,7 +60,8 @@ static __always_inline void ends_from_entry(struct flow_ends *ends, const struct
 }
 
 /* Whether this attempt of the entry's client was counted recently. At worst, a flood evicts entries from this cache. */
-static __always_inline bool is_counted(const struct flow_entry *entry, __u32 attempt, const struct settings *settings)
+static __always_inline bool is_repeated_failure(const struct flow_entry *entry, __u32 attempt,
+						const struct settings *settings)
 {
 	const struct flow *flow = &entry->flow;
 	__u64 hash = hash_mix(hash_mix(settings->table_key, flow_word(flow) << 16 | flow->vip_port),
@@ -96,7 +97,7 @@ __noinline int report_failure(struct flow_entry *entry, __u32 proxy, enum failur
 	const struct settings *settings = settings_find();
 	struct failure *failure;
 
-	if (!entry || !settings || is_counted(entry, attempt, settings))
+	if (!entry || !settings || is_repeated_failure(entry, attempt, settings))
 		return 0;
 	count_failure((struct failure_key){ .proxy = proxy, .target = entry->flow.target, .kind = kind });
 	failure = budget_take(kind, FAILURES_A_SECOND, settings) ? bpf_ringbuf_reserve(&failures, sizeof(*failure), 0) :

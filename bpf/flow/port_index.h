@@ -178,29 +178,29 @@ __noinline int port_search(struct port_key *key)
 	return reserved == NO_SLOT ? vacant : reserved;
 }
 
-#define REST_TIME_BITS 11
-#define REST_TICK_SECONDS 4
-#define REST_SECONDS 120 /* TIME-WAIT lasts 60 s on Linux and the BSDs, and 120 s on Windows */
+#define TIME_WAIT_CLOCK_BITS 11
+#define TIME_WAIT_TICK_SECONDS 4
+#define TIME_WAIT_SECONDS 120 /* TIME-WAIT lasts 60 s on Linux and the BSDs, and 120 s on Windows */
 
 /*
  * The clock for the low bits of port_slot.rest. It wraps after about two hours, so a port may wrongly seem to be in
  * TIME-WAIT.
  */
-static __always_inline __u32 rest_time(const struct settings *settings)
+static __always_inline __u32 time_wait_clock(const struct settings *settings)
 {
-	return bpf_jiffies64() / (REST_TICK_SECONDS * settings->hz) & ((1 << REST_TIME_BITS) - 1);
+	return bpf_jiffies64() / (TIME_WAIT_TICK_SECONDS * settings->hz) & ((1 << TIME_WAIT_CLOCK_BITS) - 1);
 }
 
 /* Whether the target may still have the slot's last connection in TIME-WAIT. */
 static __always_inline bool is_in_time_wait(struct port_slot slot, const struct settings *settings)
 {
-	return slot.rest &&
-	       ((rest_time(settings) - slot.rest) & ((1 << REST_TIME_BITS) - 1)) <= REST_SECONDS / REST_TICK_SECONDS;
+	return slot.rest && ((time_wait_clock(settings) - slot.rest) & ((1 << TIME_WAIT_CLOCK_BITS) - 1)) <=
+				    TIME_WAIT_SECONDS / TIME_WAIT_TICK_SECONDS;
 }
 
 enum slot_use {
 	SLOT_VACANT,
-	SLOT_RESTING,
+	SLOT_TIME_WAIT,
 	SLOT_TAKEN,
 };
 
@@ -212,7 +212,7 @@ __noinline enum slot_use slot_use(__u64 word)
 
 	if (!settings || read.slot.flow == PORT_RESERVED || slot_holder(read.slot))
 		return SLOT_TAKEN;
-	return is_in_time_wait(read.slot, settings) ? SLOT_RESTING : SLOT_VACANT;
+	return is_in_time_wait(read.slot, settings) ? SLOT_TIME_WAIT : SLOT_VACANT;
 }
 
 /*
@@ -230,7 +230,7 @@ static __always_inline int port_vacancy(struct port_set *set, __u32 home)
 
 		if (use == SLOT_VACANT)
 			return position;
-		if (use == SLOT_RESTING)
+		if (use == SLOT_TIME_WAIT)
 			resting = position;
 	}
 	return resting;

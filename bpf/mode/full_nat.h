@@ -66,7 +66,7 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 		return REASON_NONE;
 	/* A target on this host has neither a network nor a route. Its source is translated only if it is its own client, which can reach the VIP. */
 	if ((is_in_network_of(target, entry->addresses.vip) || is_on_this_host((struct target *)target)) &&
-	    (service->flags & SERVICE_PICK_UP || is_own_address(flow->family, entry->addresses.vip))) {
+	    (service->flags & SERVICE_HAS_VIP || is_own_address(flow->family, entry->addresses.vip))) {
 		flow->source = SOURCE_VIP;
 		return REASON_NONE;
 	}

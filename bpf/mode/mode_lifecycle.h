@@ -138,15 +138,15 @@ static __always_inline bool mode_finds_source(struct scratch *scratch)
 }
 
 /* Whether the packets of a half-open flow belong to hook_track_header(). */
-static __always_inline bool mode_owes_header(const struct flow *flow)
+static __always_inline bool mode_header_is_pending(const struct flow *flow)
 {
-	return owes_header(flow);
+	return header_is_pending(flow);
 }
 
 /* Whether a second connection through this flow must be prevented, see mode/proxy_guard.h. */
 static __always_inline bool mode_is_guarded(const struct flow *flow)
 {
-	return flow->mode & MODE_PROXY && !owes_header(flow);
+	return flow->mode & MODE_PROXY && !header_is_pending(flow);
 }
 
 /* Whether a guard probe must replace a client's packet of this confirmed flow. */
@@ -172,7 +172,7 @@ static __always_inline void mode_note_fin(hook_context *context, const struct pa
 /* Whether a client's segments of this half-open flow wait in output/fragment_queue.h. */
 static __always_inline bool mode_holds_segments(const struct flow *flow)
 {
-	return owes_header(flow) && (flow->answered & (ANSWERED_HEADER | ANSWERED_DELIVERED)) == ANSWERED_HEADER;
+	return header_is_pending(flow) && (flow->answered & (ANSWERED_HEADER | ANSWERED_DELIVERED)) == ANSWERED_HEADER;
 }
 
 /* Whether a flow has a source port or a PROXY header. Either belongs to one connection, so the next one needs a flow of its own. */

@@ -16,7 +16,7 @@
 #define MODE_PROXY (MODE_PROXY_V1 | MODE_PROXY_V2)
 
 /* Whether the target has not acknowledged the header yet. */
-static __always_inline bool owes_header(const struct flow *flow)
+static __always_inline bool header_is_pending(const struct flow *flow)
 {
 	return flow->mode & MODE_PROXY && is_in(IN_HANDSHAKE, flow->state);
 }

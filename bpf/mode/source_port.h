@@ -24,14 +24,14 @@
 
 #define NEEDS_PROOF -2 /* returned instead of a position: the SYN gets a challenge */
 
-#define REST_SEQUENCE_SHIFT (16 + REST_TIME_BITS)
-#define REST_SEQUENCES (1 << (16 - REST_TIME_BITS))
+#define TIME_WAIT_SEQUENCE_SHIFT (16 + TIME_WAIT_CLOCK_BITS)
+#define TIME_WAIT_SEQUENCES (1 << (16 - TIME_WAIT_CLOCK_BITS))
 
 /* What it costs to give a port to a new flow. */
 enum port_cost {
 	PORT_FRESH,
 	PORT_CLOSED, /* the record of a closed connection ends early */
-	PORT_RESTING, /* the new connection runs without timestamps */
+	PORT_TIME_WAIT, /* the new connection runs without timestamps */
 	PORT_MAY_COLLIDE, /* the client may have to repeat its SYN */
 	PORT_SILENT, /* ends a connection that is silent, or that its client has reset */
 	PORT_HALF_OPEN, /* a handshake fails, unless it is forged */
@@ -53,18 +53,20 @@ __noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
 	set = position < 0 ? NULL : port_set_of(position);
 	if (set)
 		slot_in(set, position)->slot.rest =
-			sequence >> REST_SEQUENCE_SHIFT << REST_TIME_BITS | rest_time(settings);
+			sequence >> TIME_WAIT_SEQUENCE_SHIFT << TIME_WAIT_CLOCK_BITS | time_wait_clock(settings);
 	return 0;
 }
 
 /* The SYN must be two steps ahead of the remembered bits, because the client may have sent more after they were noted. */
-static __always_inline enum port_cost rest_cost(struct port_slot slot, __u32 sequence, const struct settings *settings)
+static __always_inline enum port_cost time_wait_cost(struct port_slot slot, __u32 sequence,
+						     const struct settings *settings)
 {
-	__u32 ahead = ((sequence >> REST_SEQUENCE_SHIFT) - (slot.rest >> REST_TIME_BITS)) % REST_SEQUENCES;
+	__u32 ahead =
+		((sequence >> TIME_WAIT_SEQUENCE_SHIFT) - (slot.rest >> TIME_WAIT_CLOCK_BITS)) % TIME_WAIT_SEQUENCES;
 
 	if (!is_in_time_wait(slot, settings))
 		return PORT_FRESH;
-	return ahead >= 2 && ahead < REST_SEQUENCES / 2 ? PORT_RESTING : PORT_MAY_COLLIDE;
+	return ahead >= 2 && ahead < TIME_WAIT_SEQUENCES / 2 ? PORT_TIME_WAIT : PORT_MAY_COLLIDE;
 }
 
 /* What it costs to end a flow that has been idle for this many jiffies. */
@@ -88,7 +90,7 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 }
 
 /* Whether a reply to the entry's source would look like a request. A range of ports counts only on its own VIP. */
-__noinline bool is_listened_on(struct flow_entry *entry)
+__noinline bool collides_with_listener(struct flow_entry *entry)
 {
 	__be32 source[4];
 
@@ -99,7 +101,7 @@ __noinline bool is_listened_on(struct flow_entry *entry)
 }
 
 /* Returns a random source port of this node in host order, or 0 if the result is outside the range. */
-static __always_inline __u32 port_draw(const struct settings *settings)
+static __always_inline __u32 random_source_port(const struct settings *settings)
 {
 	__u32 drawn = settings->ports_first + bpf_get_prandom_u32() % settings->ports_count;
 	__u32 port = FIRST_PORT + (drawn - FIRST_PORT) % PORTS, shares = settings->port_shares;
@@ -128,12 +130,12 @@ static __always_inline struct port_offer port_examine(struct scratch *scratch, c
 	struct port_slot slot;
 	enum port_cost cost;
 
-	if (!offer.port || (is_listener_port(offer.port, flow->protocol) && is_listened_on(&scratch->entry)))
+	if (!offer.port || (is_listener_port(offer.port, flow->protocol) && collides_with_listener(&scratch->entry)))
 		return offer;
 	slot = slot_at(port_search(&key));
 	if (slot.flow == PORT_RESERVED)
 		return offer;
-	offer.cost = rest_cost(slot, scratch->ports.sequence, settings);
+	offer.cost = time_wait_cost(slot, scratch->ports.sequence, settings);
 	holder = slot_holder(slot);
 	if (!holder)
 		return offer;
@@ -157,14 +159,14 @@ __noinline bool port_try(struct scratch *scratch, __u32 try)
 	flow = &scratch->entry.flow;
 	choice = &scratch->ports;
 	flow->source = listed_source(&scratch->service, flow, try) ?: flow->source;
-	flow->source_port = bpf_htons(port_draw(settings));
+	flow->source_port = bpf_htons(random_source_port(settings));
 	offer = port_examine(scratch, settings);
 	if (offer.cost < choice->cheapest.cost)
 		choice->cheapest = offer;
 	if (offer.cost == PORT_HALF_OPEN && (!choice->half_open++ || offer.idle > choice->oldest.idle))
 		choice->oldest = offer;
 	return offer.cost == PORT_FRESH || choice->half_open >= FLOOD_SAMPLE ||
-	       (choice->cheapest.cost <= PORT_RESTING && try >= FRESH_TRIES - 1);
+	       (choice->cheapest.cost <= PORT_TIME_WAIT && try >= FRESH_TRIES - 1);
 }
 
 /*
@@ -174,7 +176,7 @@ __noinline bool port_try(struct scratch *scratch, __u32 try)
 static __always_inline const struct port_offer *best_offer(const struct port_choice *choice,
 							   const struct settings *settings)
 {
-	if (choice->cheapest.cost <= PORT_RESTING || !choice->half_open)
+	if (choice->cheapest.cost <= PORT_TIME_WAIT || !choice->half_open)
 		return &choice->cheapest;
 	return choice->half_open >= FLOOD_SAMPLE || choice->oldest.idle > HANDSHAKE_SECONDS * settings->hz ||
 			       choice->cheapest.cost == PORT_HALF_OPEN ?

@@ -25,8 +25,8 @@ static __always_inline bool is_pooled(const struct service *service, const struc
 }
 
 /* Returns the round robin counter. Identical groups share a number, so the index includes the proxy. */
-static __always_inline __u64 *turn_of(const struct packet *packet, const struct service *service,
-				      const struct choice *choice)
+static __always_inline __u64 *round_robin_counter(const struct packet *packet, const struct service *service,
+						  const struct choice *choice)
 {
 	__u32 index = (service->proxy * 4099 + choice->group * 2 + (packet->family == FAMILY_V6)) % TURNS;
 
@@ -107,7 +107,8 @@ __noinline int pool_select(struct packet *packet, struct service *service, struc
 	if (index >= 0)
 		return is_target_full(index, settings) ? -REASON_TARGET_FULL : index;
 
-	turn = service->flags & SERVICE_TURNS && !choice->is_by_client ? turn_of(packet, service, choice) : NULL;
+	turn = service->flags & SERVICE_TURNS && !choice->is_by_client ? round_robin_counter(packet, service, choice) :
+									 NULL;
 	if (turn) {
 		choice->slot = READ_ONCE(*turn) % choice->slice.size;
 		choice->has_turn = true;
@@ -131,7 +132,7 @@ __noinline int pool_commit(struct packet *packet, struct service *service, struc
 
 	if (!packet || !service || !choice || !settings)
 		return 0;
-	turn = choice->has_turn ? turn_of(packet, service, choice) : NULL;
+	turn = choice->has_turn ? round_robin_counter(packet, service, choice) : NULL;
 	if (turn)
 		__sync_fetch_and_add(turn, 1);
 	first = choice->client ? first_choice_of(choice->client) : NULL;

@@ -27,7 +27,7 @@ static __always_inline bool acknowledges_syn(struct scratch *scratch, const stru
 }
 
 /* Whether the flow stays half open until the target acknowledges bytes that only this host can repeat. */
-static __always_inline bool owes_bytes(const struct hello *hello, const struct flow *flow)
+static __always_inline bool has_pending_bytes(const struct hello *hello, const struct flow *flow)
 {
 	return hello->owed || flow->mode & MODE_PROXY;
 }
@@ -128,7 +128,7 @@ __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hel
 	entry->flow.scales = splice_scales(cookie_scale(hello->cookie), syn_ack->scale);
 	route_mark(entry, hello->route);
 	end_previous_flow(hello, entry);
-	if (!owes_bytes(hello, &entry->flow))
+	if (!has_pending_bytes(hello, &entry->flow))
 		return REASON_NONE; /* the caller confirms the flow, which stores it */
 	resolve_conflicts(entry); /* or a closing flow of another VIP would take the target's packets */
 	hello_enter(hello, STAGE_REPLAYING);
@@ -178,7 +178,7 @@ __noinline enum bind_step splice_flow(hook_context *context, struct scratch *scr
 		scratch->entry.flow.state == FLOW_SYN_SENT ? accept_syn_ack(scratch, hello, &binding->in) : REASON_NONE;
 	if (reason)
 		return bind_drop(binding, reason);
-	if (!owes_bytes(hello, &scratch->entry.flow)) {
+	if (!has_pending_bytes(hello, &scratch->entry.flow)) {
 		if (!confirm_spliced(scratch, 0))
 			return bind_drop(binding, REASON_REPLY_TAKEN);
 		hello_end(hello, HELLO_ABANDONED);
