@@ -123,9 +123,9 @@ WEIR_ASSERT_SIZE(struct trace, 600);
 struct tracing {
 	struct trace trace;
 	__u32 is_active;
-	__u32 verdicts[REASON_COUNT]; /* the low halves of the counters before the packet */
+	__u32 verdicts[REASON_COUNT | 1]; /* the low halves of the counters before the packet; an odd length avoids padding */
 };
-WEIR_ASSERT_SIZE(struct tracing, 864);
+WEIR_ASSERT_SIZE(struct tracing, 604 + 4 * (REASON_COUNT | 1));
 
 /* How a new connection would get its target. */
 enum choice_by {

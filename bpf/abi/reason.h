@@ -13,11 +13,14 @@
  * - passed: the kernel gets the packet unchanged.
  * - passed rewritten: the kernel gets it translated, and does what a router does (ARP, ICMP, options, fragmentation).
  * - forwarded: it is sent as usual, and the reason is only counted.
- * - dropped: is_drop() relies on the order of these reasons.
+ * - dropped: it is discarded, and for some reasons answered with an RST or an ICMP error.
  * - taken: delayed binding has consumed it, see sni/bind.h.
+ *
+ * This enum is the only definition of the reasons. To add one, append a line in the same format and run ReasonsTest, which prints
+ * what the Java enum, is_drop(), the manual and the dashboard need. AbiCheckTest prints the new ABI hash. Never renumber a reason.
  */
 enum reason {
-	REASON_NONE = 0,		/* plain forwarding, not counted here */
+	REASON_NONE = 0,		/* forwarded: the normal case, which is not counted here */
 	REASON_NOT_IP = 1,		/* passed: neither IPv4 nor IPv6 */
 	REASON_NOT_SERVICE = 2,		/* passed: no listener and no flow for it */
 	REASON_PROTOCOL = 3,		/* passed: neither TCP, UDP nor an ICMP error */
@@ -56,11 +59,11 @@ enum reason {
 	REASON_PROTECTED = 36,		/* dropped: a client sent it straight to a protected target */
 	REASON_NO_MEMORY = 37,		/* forwarded: no memory for a fragment or statistics entry */
 	REASON_REPLY_NO_NEIGHBOUR = 38,	/* passed rewritten: as NO_NEIGHBOUR, for a reply */
-	REASON_FLOW_NO_MEMORY = 39,	/* never counted: the flow table has all its memory from the start */
+	REASON_FLOW_NO_MEMORY = 39,	/* forwarded: never counted, because the flow table is preallocated */
 	REASON_PROMOTED = 40,		/* forwarded: the first packet here of a flow that a peer carried */
 	REASON_OTHER_STATION = 41,	/* passed: the frame is for another host's MAC */
 	REASON_REPLY_BY_STACK = 42,	/* passed: a reply that only the stack can send; it is translated at egress */
-	REASON_REDIRECT_LOST = 43,	/* dropped by the kernel: XDP sent it to a NIC that did not take it, see weir_lost.bpf.c */
+	REASON_REDIRECT_LOST = 43,	/* dropped: XDP redirected it to a NIC that refused it, see weir_lost.bpf.c */
 	REASON_REJECTED = 44,		/* dropped: as NO_TARGET, NO_TARGET_OF_FAMILY or OWN_CLIENT, and the client got an RST or ICMP error */
 	REASON_FRAGMENT_EARLY = 45,	/* forwarded: a later fragment that came before its first one, and waited for it */
 	REASON_NO_ROOM = 46,		/* dropped: the buckets for this client's port have no flow that may be evicted */
@@ -82,7 +85,7 @@ enum reason {
 	REASON_TARGET_FULL = 62,	/* dropped: each target that it could go to has its :max-connections */
 	REASON_SYN_REFUSED = 63,	/* dropped: a target's refusal of a SYN that may go to another target */
 	REASON_RETRIED = 64,		/* forwarded: a SYN goes to another target, after a refusal or silence */
-	REASON_COUNT = 65,
+	REASON_COUNT,
 };
 
 /* clang-format on */

@@ -2,7 +2,7 @@ package io.weir.dataplane.abi;
 
 import java.util.Locale;
 
-/** {@code enum reason}: why a packet was not plainly forwarded; the order is that of {@code bpf/abi/abi.h}. */
+/** Why a packet was not simply forwarded. Mirrors {@code bpf/abi/reason.h}, which {@code ReasonsTest} enforces. */
 public enum Reason {
     NONE(Verdict.FORWARDED),
     NOT_IP(Verdict.PASSED),
