@@ -3,7 +3,7 @@
  * The pipeline, for both directions, both families and all hooks. A request is a client's packet, and a reply is a target's.
  *
  * A flow is half open until its client has proven its address, and confirmed from then on. Only half-open flows are evicted. A
- * shadow is the copy of a flow that a peer, which is another node of the cluster, carries. flow/state.h has all states.
+ * shadow is the replicated copy of a flow that another node of the cluster (a peer) carries. flow/state.h has all states.
  *
  * Each step works on the per-CPU scratch memory and returns the step that comes next, so a packet skips those that it does not need.
  * The steps are called from here and not from each other, which gives each of them the whole stack.

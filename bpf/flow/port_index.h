@@ -221,7 +221,7 @@ __noinline enum slot_use slot_use(__u64 word)
 static __always_inline int port_vacancy(struct port_set *set, __u32 home)
 {
 	__u32 first = home >> SLOT_BITS << SLOT_BITS;
-	int resting = NO_SLOT;
+	int in_time_wait = NO_SLOT;
 
 #pragma clang loop unroll(disable)
 	for (__u32 i = 0; i < PORT_SLOTS; i++) {
@@ -231,9 +231,9 @@ static __always_inline int port_vacancy(struct port_set *set, __u32 home)
 		if (use == SLOT_VACANT)
 			return position;
 		if (use == SLOT_TIME_WAIT)
-			resting = position;
+			in_time_wait = position;
 	}
-	return resting;
+	return in_time_wait;
 }
 
 /*

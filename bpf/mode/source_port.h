@@ -4,8 +4,8 @@
  *
  * A target that closes a connection first keeps its port in TIME-WAIT. It accepts a SYN for that port only if the sequence number is
  * higher than the old connection's last, and the timestamp is not older (RFC 6191). Another client's numbers are unrelated.
- * Waiting out TIME-WAIT would limit a target to a few hundred connections a second. So the slot of a port in TIME-WAIT (a resting
- * port) remembers the high bits of that sequence number. The port goes to a SYN with a higher one where possible, and that SYN loses
+ * Waiting out TIME-WAIT would limit a target to a few hundred connections a second. So the slot of a port in TIME-WAIT
+ * remembers the high bits of that sequence number. The port goes to a SYN with a higher one where possible, and that SYN loses
  * its timestamp. No later packet needs any change.
  */
 #ifndef WEIR_MODE_SOURCE_PORT_H

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class HostRecord {
 
-    /** The network namespace it is attached in. */
+    /** The kind of entry for the network namespace that the data path is attached in. */
     private static final String NAMESPACE = "namespace";
 
     /** The kind of entry for a clsact that Weir created. */
@@ -33,10 +33,10 @@ public final class HostRecord {
 
     private static final Path DIRECTORY = OwnFiles.RUN.resolve("data-paths");
 
-    /** Thousands of interfaces need a tenth of it. */
+    /** The file size limit. A record with thousands of interfaces needs a tenth of it. */
     private static final int MAX_BYTES = 16 << 20;
 
-    /** A name that the kernel allows for an interface. It is one part of a path, and not the one above. */
+    /** Matches a valid interface name. It excludes "/", "." and "..", because names are used in paths. */
     static final String INTERFACE = "(?!\\.{1,2}(/|$))[^/:\\s]{1,15}";
 
     private static final Logger LOG = LoggerFactory.getLogger(HostRecord.class);
@@ -46,13 +46,15 @@ public final class HostRecord {
     private final List<Entry> entries = new ArrayList<>();
 
     /**
-     * @param kind what was changed
-     * @param subject which one
-     * @param before its former value
+     * One recorded change.
+     *
+     * @param kind the kind of object, such as a sysctl or an interface
+     * @param subject the object's name
+     * @param before the object's previous value
      */
     public record Entry(String kind, String subject, String before) {}
 
-    /** The record of the data path under a pin path. */
+    /** Reads the record of the data path under a pin path. */
     public HostRecord(Path pinPath) {
         this.pinPath = Pins.canonical(pinPath);
         String name = this.pinPath.toString().substring(1).replace("%", "%25").replace("/", "%2f");
@@ -72,7 +74,7 @@ public final class HostRecord {
         }
     }
 
-    /** Weir acts on a record as root, so a line that no version has written counts for nothing. */
+    /** Validates an entry, because Weir acts on the record as root. */
     private boolean isPossible(Entry entry) {
         boolean isPossible = switch (entry.kind()) {
             case NAMESPACE -> entry.subject().matches("[0-9]{1,20}");
@@ -81,10 +83,10 @@ public final class HostRecord {
                 isInterface(entry.subject()) && entry.before().matches("[0-9]{1,9}");
             case CLSACT -> isInterface(entry.subject());
             case DelayInterfaces.KIND -> DelayInterfaces.isPossible(this, entry);
-            default -> true; // of another version; nothing acts on it
+            default -> true; // written by another version, and never acted on
         };
         if (!isPossible) {
-            LOG.warn("{}: ignored '{}' of '{}', which no weir has written", file.path(), entry.kind(), entry.subject());
+            LOG.warn("{}: ignoring the invalid '{}' entry for '{}'", file.path(), entry.kind(), entry.subject());
         }
         return isPossible;
     }
@@ -117,7 +119,7 @@ public final class HostRecord {
         store();
     }
 
-    /** If the data path is attached in another network namespace: its name and how to enter it. */
+    /** If the data path is attached in another network namespace, returns a message that explains how to enter it. */
     public Optional<String> elsewhere(PinDirectory pins) {
         return namespace()
                 .filter(cookie -> !cookie.equals(here()))
@@ -175,7 +177,7 @@ public final class HostRecord {
         return find(kind, subject).isPresent();
     }
 
-    /** Records changes before they are made. The first entry of a subject stays. */
+    /** Records changes before they are made. An existing entry for the same subject is kept. */
     public void add(List<Entry> changes) {
         int before = entries.size();
         for (Entry change : changes) {
@@ -203,7 +205,7 @@ public final class HostRecord {
         return Long.toUnsignedString(NetworkNamespace.cookie());
     }
 
-    /** The link of a deleted interface has no interface. */
+    /** A link to a deleted interface reports the index 0. */
     private static boolean isAttached(Path link) {
         try (BpfLink opened = BpfLink.open(link)) {
             return opened.info().interfaceIndex() != 0;
