@@ -22,7 +22,8 @@ import org.junit.jupiter.api.Test;
  */
 class ReasonsTest {
 
-    private static final Pattern DEFINITION = Pattern.compile("(?m)^\\tREASON_(\\w+) = \\d+,\\s*/\\* ([a-z ]+): (.*) \\*/$");
+    private static final Pattern DEFINITION =
+            Pattern.compile("(?m)^\\tREASON_(\\w+) = \\d+,\\s*/\\* ([a-z ]+): (.*) \\*/$");
     private static final Path DASHBOARD = Path.of("src/main/resources/io/weir/admin/server/dashboard/reasons.js");
 
     /** These drops are only counted afterwards. No step refuses a packet with them, so {@code is_drop()} never sees them. */
@@ -43,8 +44,11 @@ class ReasonsTest {
 
     @BeforeAll
     static void read() throws IOException {
-        definitions = DEFINITION.matcher(Files.readString(Path.of("bpf/abi/reason.h"))).results()
-                .map(line -> new Definition(line.group(1), line.group(2).toUpperCase(Locale.ROOT).replace(' ', '_'), line.group(3)))
+        definitions = DEFINITION
+                .matcher(Files.readString(Path.of("bpf/abi/reason.h")))
+                .results()
+                .map(line -> new Definition(
+                        line.group(1), line.group(2).toUpperCase(Locale.ROOT).replace(' ', '_'), line.group(3)))
                 .toList();
         assertThat(definitions)
                 .as("lines of the form 'REASON_NAME = number, /* verdict: meaning */'")
@@ -55,7 +59,9 @@ class ReasonsTest {
     void java_enum_has_the_same_reasons_and_verdicts_in_the_same_order() {
         assertThat(Stream.of(Reason.values()).map(reason -> reason + "(Verdict." + reason.verdict() + ")"))
                 .as("the constants of Reason.java")
-                .containsExactlyElementsOf(definitions.stream().map(reason -> reason.name() + "(Verdict." + reason.verdict() + ")").toList());
+                .containsExactlyElementsOf(definitions.stream()
+                        .map(reason -> reason.name() + "(Verdict." + reason.verdict() + ")")
+                        .toList());
     }
 
     @Test
@@ -76,7 +82,11 @@ class ReasonsTest {
         String script = Files.readString(DASHBOARD);
         assertThat(counted()
                         .filter(reason -> !script.contains("\n  " + reason.code() + ": ["))
-                        .map(reason -> "%s: [%s, '%s.'],".formatted(reason.code(), reason.isDrop() ? "'bad'" : "null", reason.meaning().replace('\'', '’'))))
+                        .map(reason -> "%s: [%s, '%s.'],"
+                                .formatted(
+                                        reason.code(),
+                                        reason.isDrop() ? "'bad'" : "null",
+                                        reason.meaning().replace('\'', '’'))))
                 .as("lines to add to " + DASHBOARD)
                 .isEmpty();
     }
@@ -91,7 +101,8 @@ class ReasonsTest {
                         void check_%1$s(void) { if (is_drop(REASON_%1$s) != %2$d) wrong_%1$s(); }
                         """.formatted(reason.name(), reason.isDrop() ? 1 : 0))
                 .collect(Collectors.joining());
-        assertThatCode(() -> Clang.object("#include \"hook/step.h\"\n" + checks)).doesNotThrowAnyException();
+        assertThatCode(() -> Clang.object("#include \"hook/step.h\"\n" + checks))
+                .doesNotThrowAnyException();
     }
 
     private static Stream<Definition> counted() {
