@@ -39,9 +39,9 @@ final class AllowlistCodec implements MessageCodec {
             if (in.readObject() instanceof Message message && in.available() == 0) {
                 return message;
             }
-            throw new IllegalArgumentException("no message");
+            throw new IllegalArgumentException("malformed message");
         } catch (IOException tooShort) {
-            throw new IllegalArgumentException("no message: " + tooShort, tooShort);
+            throw new IllegalArgumentException("malformed message: " + tooShort, tooShort);
         }
     }
 

@@ -40,7 +40,7 @@ final class AllowlistInput implements ObjectInput {
         boolean mayBeNull = MessageAllowlist.mayBeNull(context.type, context.objects++);
         int form = in.readByte();
         if (form == AllowlistOutput.NULL && !mayBeNull) {
-            throw new IllegalArgumentException("something is missing in a message");
+            throw new IllegalArgumentException("a required field of a message is null");
         }
         return switch (form) {
             case AllowlistOutput.NULL -> null;
@@ -48,7 +48,7 @@ final class AllowlistInput implements ObjectInput {
             case AllowlistOutput.BYTES -> readBytes();
             case AllowlistOutput.CONSTANT -> MessageAllowlist.constant(in.readByte(), in.readByte());
             case AllowlistOutput.OWN_FORM -> readKnown();
-            default -> throw new IllegalArgumentException("no form of an object: " + form);
+            default -> throw new IllegalArgumentException("unknown object encoding: " + form);
         };
     }
 
@@ -63,12 +63,12 @@ final class AllowlistInput implements ObjectInput {
         Context outer = context;
         context = new Context(object.getClass(), outer.depth + 1);
         if (context.depth > MAX_DEPTH) {
-            throw new IllegalArgumentException("a message in a message in a message");
+            throw new IllegalArgumentException("a message is nested too deeply");
         }
         try {
             object.readExternal(this);
         } catch (ClassNotFoundException | ClassCastException wrong) {
-            throw new IllegalArgumentException("something stands where something else should", wrong);
+            throw new IllegalArgumentException("a field of a message has the wrong type", wrong);
         }
         if (object instanceof Message message) {
             MessageAllowlist.requireValid(message, outer.type);
@@ -86,7 +86,7 @@ final class AllowlistInput implements ObjectInput {
 
     private int count(int number) throws IOException {
         if (number < 0 || number > in.available()) {
-            throw new IllegalArgumentException("more is announced than there is: " + number);
+            throw new IllegalArgumentException("a count exceeds the remaining bytes: " + number);
         }
         return number;
     }
@@ -183,7 +183,7 @@ final class AllowlistInput implements ObjectInput {
 
     @Override
     public String readLine() {
-        throw new UnsupportedOperationException("no message has lines");
+        throw new UnsupportedOperationException("messages contain no lines");
     }
 
     @Override

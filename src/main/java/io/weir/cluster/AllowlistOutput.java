@@ -53,7 +53,7 @@ final class AllowlistOutput extends DataOutputStream implements ObjectOutput {
             return;
         }
         int number = MessageAllowlist.number(value)
-                .orElseThrow(() -> new IllegalArgumentException(value.getClass() + " is not sent to nodes"));
+                .orElseThrow(() -> new IllegalArgumentException(value.getClass() + " is not on the allowlist"));
         MessageAllowlist.sighting(value).ifPresent(sightings);
         writeByte(OWN_FORM);
         writeByte(number);

@@ -41,7 +41,7 @@ final class FlowLinks implements AutoCloseable {
         this.links = links;
     }
 
-    /** Starts replication closed links to all current and future members. */
+    /** Starts replication over links to all current and future members. */
     synchronized void replicate(Replication listener) {
         replication = Optional.of(listener);
         routes.forEach(this::dial);

@@ -46,7 +46,7 @@ final class GossipQueue implements AutoCloseable {
                 try {
                     consumer.accept(gossip);
                 } catch (RuntimeException bug) {
-                    LOG.error("cluster: a gossip could not be worked on", bug);
+                    LOG.error("cluster: failed to handle a gossip message", bug);
                 }
             }
         } catch (InterruptedException ended) {

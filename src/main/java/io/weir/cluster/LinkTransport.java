@@ -114,7 +114,7 @@ final class LinkTransport implements Transport {
             return; // a VIP or name of this node
         }
         if (stopped || !links.send(DialTarget.at(own), LinkKind.CONTROL, bytes)) {
-            throw new IllegalStateException("no room for a message to " + to);
+            throw new IllegalStateException("cannot queue a message to " + to);
         }
     }
 

@@ -113,8 +113,9 @@ public final class Membership implements AutoCloseable {
         } catch (IOException e) {
             throw new IllegalStateException(
                     "cannot listen for peers on " + settings.bindAddress().beforePort() + ":" + settings.bindPort()
-                            + " (" + e.getMessage() + "): correct :bind-address or :bind-port of :cluster, or stop who"
-                            + " has it",
+                            + " (" + e.getMessage()
+                            + "): correct :bind-address or :bind-port of :cluster, or stop the program that"
+                            + " uses the port",
                     e);
         }
     }
@@ -136,7 +137,7 @@ public final class Membership implements AutoCloseable {
             try {
                 swim.start();
             } catch (RuntimeException failed) {
-                LOG.error("cluster: this node cannot look for its peers", failed);
+                LOG.error("cluster: cannot start the search for peers", failed);
             }
         });
     }
@@ -178,7 +179,7 @@ public final class Membership implements AutoCloseable {
     /** Gossips at most 32 KiB to all nodes. The message may arrive twice, out of order or not at all. */
     public void gossip(byte[] content) {
         if (content.length > LARGEST_GOSSIP) {
-            throw new IllegalArgumentException("a gossip of " + content.length + " bytes");
+            throw new IllegalArgumentException("gossip is too large: " + content.length + " bytes");
         }
         swim.gossip(content);
     }

@@ -24,7 +24,7 @@ final class MembershipLog {
             case MembershipEvent.Joined joined ->
                 LOG.info("cluster: {} at {} joined", names.apply(joined.node()), joined.address());
             case MembershipEvent.Restarted again ->
-                LOG.info("cluster: {} at {} was started again", names.apply(again.node()), again.address());
+                LOG.info("cluster: {} at {} restarted", names.apply(again.node()), again.address());
             case MembershipEvent.Suspected suspected ->
                 LOG.info("cluster: {} does not answer", names.apply(suspected.node()));
             case MembershipEvent.Recovered recovered ->
@@ -33,7 +33,7 @@ final class MembershipLog {
             case MembershipEvent.Died died -> LOG.warn("cluster: {} is dead", names.apply(died.node()));
             case MembershipEvent.NameTaken taken ->
                 LOG.warn(
-                        "cluster: the node at {} is called {} as another one that lives: it is left out until that one"
+                        "cluster: the node at {} has the same name, {}, as a live member: it cannot join until that member"
                                 + " is gone",
                         taken.address(),
                         taken.node());

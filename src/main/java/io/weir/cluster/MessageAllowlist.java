@@ -172,8 +172,7 @@ final class MessageAllowlist {
         Object data = message.data();
         boolean isGossiped = enclosing == GOSSIPED;
         if (content == null || data == null || data.getClass() != content || isGossiped != IN_GOSSIP.contains(name)) {
-            throw new IllegalArgumentException(
-                    "a message " + name + " that carries something else, or stands elsewhere");
+            throw new IllegalArgumentException("a message " + name + " has the wrong content or is in the wrong place");
         }
     }
 }

@@ -30,15 +30,15 @@ final class NameClash {
                 : self.boot().compareTo(other.boot()) > 0;
         if (!isOtherOlder) {
             warnings.write(more -> LOG.warn(
-                    "cluster: the node at {} is called {} as this one, which was there before it: it has to stay out{}",
+                    "cluster: the node at {} has the same name, {}, as this node, which started first: it cannot join{}",
                     other.address(),
                     other.node(),
                     more));
         } else if (older.isEmpty()) {
             older = Optional.of(other.address());
             LOG.error(
-                    "cluster: the node at {} is called {} as this one and was there before it: this node takes no part. Give it"
-                            + " another :node-id, or with \"auto\" remove the file that keeps it, and start it again",
+                    "cluster: the node at {} has the same name, {}, as this node and started first: this node leaves the cluster. Give it"
+                            + " another :node-id, or with \"auto\" remove its node id file, and restart it",
                     other.address(),
                     other.node());
             return true;

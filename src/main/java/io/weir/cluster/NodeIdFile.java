@@ -40,7 +40,7 @@ public final class NodeIdFile {
             return new NodeId(text);
         } catch (IllegalArgumentException e) {
             throw new IllegalStateException(
-                    file + " holds no name of a node: write one, or remove it and have one made up", e);
+                    file + " does not contain a valid node id: write one, or remove the file to generate one", e);
         }
     }
 

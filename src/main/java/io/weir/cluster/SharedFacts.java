@@ -123,7 +123,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         peers.onFacts((peer, frame) -> {
             if (!locked(() -> exchange.received(peer, frame, readClock()))) {
                 throw new IllegalArgumentException(
-                        "a frame of " + Plural.of(frame.length, "byte") + " from " + nameOf(peer) + " holds no facts");
+                        "a frame of " + Plural.of(frame.length, "byte") + " from " + nameOf(peer) + " is malformed");
             }
         });
         peers.present().stream()
@@ -195,7 +195,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
                 return true;
             });
         } catch (RuntimeException broken) {
-            LOG.error("the exchange of facts goes on after an error of its own", broken);
+            LOG.error("internal error in the exchange of facts; continuing", broken);
         }
     }
 

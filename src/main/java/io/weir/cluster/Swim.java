@@ -138,7 +138,7 @@ final class Swim implements AutoCloseable {
         cluster.spreadGossip(Message.withData(content)
                         .qualifier(MessageAllowlist.GOSSIP)
                         .build())
-                .subscribe(_ -> {}, failed -> LOG.debug("cluster: a gossip is not told", failed));
+                .subscribe(_ -> {}, failed -> LOG.debug("cluster: cannot send gossip", failed));
     }
 
     /** Announces that this node is leaving, and stops. */
@@ -149,7 +149,7 @@ final class Swim implements AutoCloseable {
         try {
             cluster.onShutdown().block(leaveTimeout);
         } catch (IllegalStateException notInTime) {
-            LOG.debug("cluster: leaveTimeout was said to some", notInTime);
+            LOG.debug("cluster: the leave message may not have reached all peers", notInTime);
         }
     }
 
@@ -192,7 +192,7 @@ final class Swim implements AutoCloseable {
                     }
                 }
             } catch (IllegalArgumentException malformed) {
-                LOG.warn("cluster: a member without a proper name is left out: {}", member);
+                LOG.warn("cluster: ignoring a member with an invalid name: {}", member);
             }
         }
     }

@@ -38,9 +38,7 @@ public final class NoticeLog {
     private void logLost() {
         long now = notices.lost();
         if (now > lost) {
-            LOG.warn(
-                    "{} of targets came too fast to be written here: see 'weir status'",
-                    Plural.of(now - lost, "change"));
+            LOG.warn("{} of targets came too fast to be logged: see 'weir status'", Plural.of(now - lost, "change"));
             lost = now;
         }
     }
@@ -68,7 +66,7 @@ public final class NoticeLog {
                         false,
                         "target " + target
                                 + healthy.map(is -> " is declared " + (is ? "healthy" : "unhealthy"))
-                                        .orElse(" is as its checks find it, no longer as declared"));
+                                        .orElse(" follows its health checks again"));
             case Notice.CircuitNotice(var target, var from, var to) -> {
                 boolean isBad = to.state() == CircuitStatus.State.OPEN;
                 yield new Line(isBad, "circuit of target " + target + " is " + word(to.state()) + because(to.why()));

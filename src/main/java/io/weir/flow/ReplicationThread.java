@@ -242,7 +242,7 @@ public final class ReplicationThread implements Replication, AutoCloseable {
         long now = System.nanoTime();
         if (now - lastWarning >= WARNING_NANOS) {
             lastWarning = now;
-            LOG.warn("replication of flows: {}; all flows are told anew", failed.toString(), failed);
+            LOG.warn("replication of flows: {}; resending all flows", failed.toString(), failed);
         }
         batch.clear();
         overflowed = true;

@@ -175,7 +175,7 @@ class AllowlistCodecTest {
     void a_ping_without_a_member_is_refused() {
         Object nobody = of("fdetector.PingData", new Class<?>[] {Member.class, Member.class}, ONE, null);
         assertThatThrownBy(() -> codec.message(codec.bytes(message("sc/fdetector/ping", nobody))))
-                .hasMessage("something is missing in a message");
+                .hasMessage("a required field of a message is null");
     }
 
     @ParameterizedTest

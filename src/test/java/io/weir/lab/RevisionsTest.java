@@ -112,7 +112,7 @@ class RevisionsTest {
                 .content()
                 .contains(":revisions true")
                 .doesNotContain("lb-1", ":proxies");
-        assertThat(run(client, join)).contains("does not take the token");
+        assertThat(run(client, join)).contains("refused the token");
     }
 
     @Test

@@ -139,7 +139,7 @@ final class FactNode implements Process {
 
     /** Broadcasts an operator's decision to all peers. */
     void broadcast(Decision decision) {
-        require(exchange.broadcast(decision, readClock()), "what is said by hand is lastReported", decision);
+        require(exchange.broadcast(decision, readClock()), "an operator's decision is broadcast", decision);
         runIfUpdated();
     }
 

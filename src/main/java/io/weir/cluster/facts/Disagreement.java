@@ -15,7 +15,8 @@ public record Disagreement(Decision.Checked here, NodeId peer, Decision.Checked 
     public String text(String peerName) {
         return "nodes disagree on target " + here.target() + ": it is " + words(here) + " here and " + words(there)
                 + " on "
-                + peerName + "; each node goes by its own checks. Look at routes and firewalls between the target and "
+                + peerName
+                + "; each node follows its own checks. Check the routes and firewalls between the target and "
                 + (here.healthy() ? peerName : "this node");
     }
 

@@ -61,7 +61,7 @@ final class FactWriter {
         this.out = ByteBuffer.allocate(capacity);
     }
 
-    /** Writes as many frames as needed, each of at most maxBytes {@code maxBytes} bytes. */
+    /** Writes as many frames as needed, each of at most about {@code maxBytes} bytes. */
     static List<byte[]> facts(List<AgedFact> facts, int maxBytes) {
         Predicate<AgedFact> isForced = aged -> aged.fact() instanceof SharedFact.Forced;
         List<byte[]> frames =

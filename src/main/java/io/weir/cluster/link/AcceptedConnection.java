@@ -47,7 +47,7 @@ final class AcceptedConnection {
             LOG.debug("cluster: a frame of {} is malformed", name(), malformed);
             refusals.add(LinkRefusal.MALFORMED, name());
         } catch (RuntimeException bug) {
-            LOG.error("cluster: a frame of {} could not be worked on", name(), bug);
+            LOG.error("cluster: failed to handle a frame from {}", name(), bug);
         } finally {
             end();
             ended.countDown();
@@ -84,7 +84,7 @@ final class AcceptedConnection {
         end();
         try {
             if (!ended.await(LAST_FRAME_SECONDS, TimeUnit.SECONDS)) {
-                LOG.warn("cluster: a frame of {} is worked on for {} s", name(), LAST_FRAME_SECONDS);
+                LOG.warn("cluster: a frame from {} is still being handled after {} s", name(), LAST_FRAME_SECONDS);
             }
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();

@@ -62,7 +62,7 @@ final class Acceptor implements AutoCloseable {
             } catch (ClosedChannelException closed) {
                 return;
             } catch (IOException noDescriptors) {
-                LOG.warn("cluster: cannot take a connection: {}", noDescriptors.getMessage());
+                LOG.warn("cluster: cannot accept a connection: {}", noDescriptors.getMessage());
                 pause();
             }
         }
@@ -86,7 +86,7 @@ final class Acceptor implements AutoCloseable {
                 server.configureBlocking(true);
             }
         } catch (IOException failed) {
-            LOG.debug("cluster: who called before cannot be taken: {}", failed.getMessage());
+            LOG.debug("cluster: cannot accept the connections in the backlog: {}", failed.getMessage());
         }
         return queued;
     }
@@ -106,7 +106,7 @@ final class Acceptor implements AutoCloseable {
             PendingHandshakes.Caller caller = context.pending().enter(from, () -> Dialer.closeQuietly(channel));
             Thread.ofVirtual().name("weir-caller").start(() -> handle(channel, caller, from, early));
         } catch (IOException gone) {
-            LOG.debug("cluster: a caller is gone: {}", gone.getMessage());
+            LOG.debug("cluster: a caller disconnected: {}", gone.getMessage());
             Dialer.closeQuietly(channel);
         }
     }
@@ -115,7 +115,7 @@ final class Acceptor implements AutoCloseable {
         try (channel) {
             shakeHands(channel, caller, from, early).ifPresent(session -> serve(channel, session));
         } catch (IOException gone) {
-            LOG.debug("cluster: a caller is gone: {}", gone.getMessage());
+            LOG.debug("cluster: a caller disconnected: {}", gone.getMessage());
         }
     }
 

@@ -53,8 +53,7 @@ public final class Invitations {
      */
     public static byte[] fetch(PeerAddress address, String token) {
         if (!token.matches("\\p{XDigit}{64}")) {
-            throw new IllegalStateException(
-                    "that is no token: 'weir cluster invite' prints one of 64 hexadecimal digits");
+            throw new IllegalStateException("invalid token: 'weir cluster invite' prints one of 64 hexadecimal digits");
         }
         String again = ": a token works once, for " + LIFETIME.toMinutes()
                 + " minutes, at the node that has printed it; run 'weir cluster invite' there";
@@ -67,7 +66,7 @@ public final class Invitations {
                     .orElseThrow(() -> new RefusedLinkException(LinkRefusal.NO_KEY))
                     .content();
         } catch (RefusedLinkException refused) {
-            throw new IllegalStateException(address + " does not take the token" + again, refused);
+            throw new IllegalStateException(address + " refused the token" + again, refused);
         } catch (IOException failed) {
             throw new IllegalStateException(
                     "cannot reach " + address + " (" + Dialer.why(failed)

@@ -61,7 +61,7 @@ public final class Keyring {
                 throw new IllegalStateException(what + " is open to everyone: chmod o= " + file);
             }
             if (Files.size(file) > LONGEST_FILE) {
-                throw new IllegalStateException(what + " is too long to be one: " + ALLOWED);
+                throw new IllegalStateException(what + " is too large: " + ALLOWED);
             }
             return parse(what, text(Files.readAllBytes(file)));
         } catch (NoSuchFileException e) {
@@ -103,8 +103,8 @@ public final class Keyring {
             throw new UnusableFileException(what + " holds no key: " + ALLOWED);
         }
         if (keys.size() > MOST) {
-            throw new UnusableFileException(what + " holds " + keys.size() + " keys, at most " + MOST
-                    + ": take out those that no node seals with");
+            throw new UnusableFileException(
+                    what + " holds " + keys.size() + " keys, at most " + MOST + ": remove the keys that no node uses");
         }
         return new Keyring(keys);
     }

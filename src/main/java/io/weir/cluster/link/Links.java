@@ -197,7 +197,7 @@ public final class Links implements AutoCloseable {
         try {
             acceptor.close();
         } catch (IOException e) {
-            LOG.debug("cluster: the port does not close", e);
+            LOG.debug("cluster: cannot close the port", e);
         }
         outgoingLinks().forEach(OutgoingLink::close);
         timer.shutdownNow();

@@ -138,11 +138,7 @@ public final class OutgoingLink implements AutoCloseable {
         try {
             return connect();
         } catch (RuntimeException bug) {
-            LOG.error(
-                    "cluster: the {} link to {} is made anew after an error of this node's own",
-                    kind,
-                    dialer.nameOf(callee),
-                    bug);
+            LOG.error("cluster: reopening the {} link to {} after an internal error", kind, dialer.nameOf(callee), bug);
             return false;
         }
     }

@@ -13,7 +13,7 @@ public record PeerAddress(String host, int port) {
 
     public PeerAddress {
         if (host.isEmpty() || host.length() > 255 || port < 1 || port > PortRange.MAX_PORT) {
-            throw new IllegalArgumentException("'" + host + "' port " + port + " is no address of a node");
+            throw new IllegalArgumentException("'" + host + "' port " + port + " is not a valid node address");
         }
     }
 

@@ -57,7 +57,7 @@ final class SessionCipher {
             int first = cipher.update(new byte[] {type}, 0, 1, out, offset);
             return first + cipher.doFinal(content, 0, content.length, out, offset + first);
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("AES-GCM does not seal", e);
+            throw new IllegalStateException("AES-GCM encryption failed", e);
         }
     }
 

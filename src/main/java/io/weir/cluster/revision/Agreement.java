@@ -139,7 +139,7 @@ public final class Agreement {
     }
 
     private static String overtakenBy(int number) {
-        return "revision " + number + " has come meanwhile: see 'weir history', and make the change again";
+        return "revision " + number + " was applied in the meantime: see 'weir history', and make the change again";
     }
 
     private static Verdict busy(Revision revision) {
@@ -264,7 +264,8 @@ public final class Agreement {
                         .head()
                         .filter(head -> !head.id().equals(revision.header().parent()))
                         .map(head -> overtakenBy(head.number())))
-                .or(() -> Optional.of(String.join(", ", silent) + " lives and does not answer: see its log, or stop it")
+                .or(() -> Optional.of(
+                                String.join(", ", silent) + " is alive but does not answer: see its log, or stop it")
                         .filter(_ -> !silent.isEmpty() && now >= own.deadline));
         if (refusal.isEmpty() && silent.isEmpty() && !own.check.isDryRun()) {
             refusal = replica.add(revision, now); // the commit point

@@ -137,7 +137,7 @@ public sealed interface ConfigFrame {
             }
             return Optional.ofNullable(of(texts));
         } catch (BufferUnderflowException | IndexOutOfBoundsException cut) {
-            throw new IllegalArgumentException("a frame about the configuration ends early", cut);
+            throw new IllegalArgumentException("truncated configuration frame", cut);
         }
     }
 

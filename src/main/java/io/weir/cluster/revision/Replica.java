@@ -202,7 +202,7 @@ public final class Replica {
                 }
             }
         } catch (IOException full) {
-            LOG.debug("the revisions are tidied later", full);
+            LOG.debug("cannot prune old revisions; will retry", full);
         }
     }
 }

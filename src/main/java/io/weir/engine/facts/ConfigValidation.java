@@ -85,7 +85,7 @@ final class ConfigValidation {
     private static void refuseSniWithoutTcp(Proxy proxy) {
         if (!proxy.sniRoutes().isEmpty() && !proxy.listen().protocols().contains(Protocol.TCP)) {
             throw new RefusedException(
-                    Reason.INVALID_ROUTE, "proxy '" + proxy.name() + "' takes no TCP; TLS names come with TCP only");
+                    Reason.INVALID_ROUTE, "proxy '" + proxy.name() + "' does not listen on TCP, which SNI routes need");
         }
     }
 

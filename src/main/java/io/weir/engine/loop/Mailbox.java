@@ -34,7 +34,7 @@ final class Mailbox {
         }
         if (commands.size() >= CAPACITY) {
             return CompletableFuture.failedFuture(
-                    new RefusedException(Reason.BUSY, CAPACITY + " commands wait already: try again later"));
+                    new RefusedException(Reason.BUSY, CAPACITY + " commands are already queued: try again later"));
         }
         CompletableFuture<Snapshot> answer = new CompletableFuture<>();
         commands.add(new PendingCommand(command, answer));

@@ -88,7 +88,7 @@ final class Reconciliation {
             }
             turn(commands, count(now) || !facts.isEmpty(), now);
         } catch (RuntimeException broken) {
-            LOG.error("the engine goes on after an error of its own", broken);
+            LOG.error("internal error in the engine; continuing", broken);
             failed(String.valueOf(broken), now);
             commands.forEach(command -> command.answer().completeExceptionally(broken));
             publishAfter(broken);
@@ -103,7 +103,7 @@ final class Reconciliation {
         try {
             publish();
         } catch (RuntimeException again) {
-            LOG.error("what came of '{}' is not published: {}", broken.getMessage(), String.valueOf(again));
+            LOG.error("cannot publish a snapshot after the error '{}': {}", broken.getMessage(), String.valueOf(again));
         }
     }
 
@@ -129,7 +129,7 @@ final class Reconciliation {
         try {
             peerUpdates.send(state);
         } catch (RuntimeException broken) {
-            LOG.error("the peers were not told what was decided", broken);
+            LOG.error("cannot send decisions to the peers", broken);
             publisher.logError(String.valueOf(broken));
         }
     }

@@ -74,7 +74,7 @@ final class TargetNumbers {
             throw new RefusedException(
                     Reason.NO_ROOM,
                     "no room for target " + endpoint + ": " + (CAPACITY - 1)
-                            + " are in use, or were until their last connections end");
+                            + " are in use, including removed targets that still have connections");
         }
         taken.set(index);
         return index;

@@ -152,7 +152,7 @@ class LinksTest {
             }
             from.use(new LinkSecurity(next, false));
             Optional<Long> first = Optional.of(next.keys().getFirst().id());
-            Await.until("it seals with the first key", () -> link.key().equals(first));
+            Await.until("the link uses the first key", () -> link.key().equals(first));
         }
         to.use(new LinkSecurity(Pair.TWO, false));
         assertThat(link.offer(number(sent++))).isTrue();
@@ -215,12 +215,12 @@ class LinksTest {
         Links waits = sender(Pair.ONE);
         waits.send(address(to), LinkKind.CONTROL, number(1));
         to.start();
-        Await.until("who waited is heard", () -> !arrived.isEmpty());
+        Await.until("the waiting peer's frame arrives", () -> !arrived.isEmpty());
 
         try (Socket stranger = new Socket("127.0.0.1", to.port())) {
             stranger.getOutputStream().write("WE".getBytes());
         }
-        Await.until("who calls later is counted", () -> to.refused(LinkRefusal.TRUNCATED) > 0);
+        Await.until("the later caller is counted", () -> to.refused(LinkRefusal.TRUNCATED) > 0);
         assertThat(to.refused(LinkRefusal.TRUNCATED)).isEqualTo(1);
     }
 
