@@ -11,18 +11,18 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * Port: converts configurations to and from plain trees with the keys and rules of the configuration file. A tree has maps with
- * string keys, lists, strings, numbers, booleans, and {@code Optional}s, of which an empty one is null. Any other value is
- * written as its text.
+ * Converts configurations to and from plain trees, using the keys and rules of the configuration file. A tree consists
+ * of maps with string keys, lists, strings, numbers, booleans and {@code Optional}s (an empty one means null). Any
+ * other value is written as its text.
  *
- * <p>Methods that read throw {@link HttpError} with all errors.
+ * <p>The methods that parse throw an {@link HttpError} that lists all errors.
  */
 public interface ConfigCodec {
 
-    /** Turns the errors of a configuration that some work finds into a {@link HttpError}. */
+    /** Runs the work, and converts any configuration errors that it throws into an {@link HttpError}. */
     <T> T checked(Supplier<T> work);
 
-    /** JSON schemas of a configuration and its parts, by name; they refer to each other as those of an OpenAPI document. */
+    /** The JSON schemas of the configuration and its parts, by name. They refer to each other in OpenAPI style. */
     Map<String, Object> schemas();
 
     /** The whole configuration, without secrets. */
@@ -39,20 +39,20 @@ public interface ConfigCodec {
 
     Proxy proxy(Object tree, Settings settings);
 
-    /** @param proxy that gets the route */
+    /** Parses a source route for the given proxy. */
     SourceRoute sourceRoute(Object tree, Settings settings, Proxy proxy);
 
     SourceRoute.Source source(String text);
 
-    /** @param proxy that gets the route */
+    /** Parses an SNI route for the given proxy. */
     SniRoute sniRoute(Object tree, Settings settings, Proxy proxy);
 
-    /** The name of an SNI route, normalised. */
+    /** Parses and normalizes the server name of an SNI route. */
     String sniHostname(String text);
 
-    /** @param proxy that gets the targets */
+    /** Parses a group of targets for the given proxy. */
     Group group(Object tree, Settings settings, Proxy proxy);
 
-    /** @param base has the values that the tree leaves out */
+    /** Parses a health check. Keys that the tree omits take their values from {@code base}. */
     HealthCheck healthCheck(Object tree, HealthCheck base);
 }

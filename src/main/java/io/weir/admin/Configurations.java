@@ -7,18 +7,24 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** A node's configuration beside those of its peers. */
+/** Revisions of a node's configuration, and its differences from the peers and from its file. */
 public interface Configurations {
 
     /** Empty without {@code :revisions true}. */
     Optional<? extends Revisions> revisions();
 
-    /** From this node to each living peer, by its name. Empty for a peer that does not tell. */
+    /**
+     * The differences from this node to each live peer, by peer name. Empty for a peer that does not report its
+     * configuration.
+     */
     Map<String, Optional<List<Change>>> toPeers();
 
-    /** From what runs to the node's file; empty if that is not meant to have it all. */
+    /**
+     * The differences from the running configuration to the node's file; empty if the file is not expected to be
+     * complete.
+     */
     Optional<List<Change>> toFile();
 
-    /** The options of {@code weir setup} with which one new node can join. */
+    /** The {@code weir setup} options that let one new node join. */
     String invite();
 }

@@ -3,7 +3,7 @@ package io.weir.admin;
 import java.util.List;
 import java.util.Map;
 
-/** A refused request, with the answer for the caller. */
+/** An error response of the admin API. */
 public final class HttpError extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
@@ -13,16 +13,23 @@ public final class HttpError extends RuntimeException {
     private final transient List<Detail> details;
     private final transient Map<String, String> headers;
 
-    /** @param path of the value in the body, such as {@code default-target[1].weight}; empty: the whole body */
+    /**
+     * One validation error.
+     *
+     * @param path the location of the value in the body, such as {@code default-target[1].weight}; empty for the whole
+     *     body
+     */
     public record Detail(String path, String message) {}
 
-    /** The body of every answer from 400 on. */
+    /** The body of every response with status 400 or higher. */
     public record ErrorView(String error, String code, List<Detail> details) {}
 
     /**
-     * @param status of HTTP
-     * @param code for programs, in kebab-case
-     * @param message one line: what, where, what to do
+     * Creates an error response.
+     *
+     * @param status the HTTP status
+     * @param code a machine-readable code in kebab-case
+     * @param message one line that states what failed, where, and what to do
      */
     public HttpError(int status, String code, String message, List<Detail> details, Map<String, String> headers) {
         super(message, null, false, false);
@@ -36,7 +43,7 @@ public final class HttpError extends RuntimeException {
         this(status, code, message, List.of(), Map.of());
     }
 
-    /** An invalid body. */
+    /** A 422 response for an invalid body or parameter. */
     public static HttpError invalid(List<Detail> details) {
         String first =
                 details.getFirst().path().isEmpty() ? "" : details.getFirst().path() + ": ";

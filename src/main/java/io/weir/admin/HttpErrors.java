@@ -36,11 +36,11 @@ public final class HttpErrors {
                         refused.getMessage() + suggestion(refused, status));
             case DataplaneException refused ->
                 unavailable(
-                        "dataplane", "the kernel refused, it stays wanted and is tried again: " + refused.getMessage());
+                        "dataplane", "the kernel refused the change, which will be retried: " + refused.getMessage());
             case InterruptedWaitException _ -> unavailable("stopping", "the node is being stopped");
             case HttpResponseException http ->
                 new HttpError(http.getStatus(), "http-" + http.getStatus(), String.valueOf(http.getMessage()));
-            default -> broken(failed);
+            default -> internalError(failed);
         };
     }
 
@@ -66,9 +66,9 @@ public final class HttpErrors {
         return new HttpError(503, code, message).withHeader("Retry-After", "1");
     }
 
-    private static HttpError broken(Exception failed) {
+    private static HttpError internalError(Exception failed) {
         LOG.error("the admin API could not answer", failed);
-        return new HttpError(500, "internal", "the node made a mistake of its own; its log says which");
+        return new HttpError(500, "internal", "internal error; see the node's log");
     }
 
     private static int status(RefusedException.Reason reason) {

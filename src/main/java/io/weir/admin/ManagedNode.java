@@ -27,30 +27,30 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * The node that the admin API manages.
+ * Everything of the node that the admin API can read or change.
  *
  * @param operations the Java API
  * @param weights changes the weight of one target
  * @param connections the connections in the flow table
- * @param persistence the stored clients
- * @param load of the targets
- * @param stats statistics of connections
+ * @param persistence the stored client-to-server entries
+ * @param load the open connections and limits of targets
+ * @param stats connection statistics
  * @param diagnosis failed connections, explanations and traces
  * @param cluster the node's cluster
- * @param config reads and writes configurations by the rules of the file
- * @param notices subscribes to changes of targets, VIPs and peers, with a queue of this size
- * @param reload reloads the configuration; empty without a configuration file
- * @param configurations revisions, and differences to the peers
- * @param vips roles by VRRP instance
- * @param bgp what the node announces, and to whom
- * @param standby takes the node out
- * @param obstacles settings of the host that stop traffic, one line each; takes some time to find
+ * @param config parses and writes configurations
+ * @param notices subscribes to changes of targets, VIPs and peers; its argument is the queue size
+ * @param reload reloads the configuration; empty if the node has no configuration file
+ * @param configurations revisions, and differences from the peers
+ * @param vips the node's role in each VRRP instance
+ * @param bgp the announced VIPs and the BGP sessions
+ * @param standby takes the node out of service
+ * @param obstacles host settings that block traffic, one line each; slow to compute
  * @param sources the source addresses that targets see
- * @param outages what is wrong at present
- * @param firstChecks says so while a starting node waits for its first health checks
- * @param isOwn whether an address belongs to this host
- * @param refused counts the requests that are refused because of their caller
- * @param version of the program
+ * @param outages the current problems
+ * @param firstChecks a message while a starting node waits for its first health checks; otherwise empty
+ * @param isOwn tests whether an address belongs to this host
+ * @param refused counts denied requests
+ * @param version Weir's version
  */
 public record ManagedNode(
         Operations operations,
@@ -102,31 +102,32 @@ public record ManagedNode(
         boolean endsWithReboot();
 
         /**
-         * Waits until other nodes can carry the connections on, and hands over. Refused with NOT_NOW if they cannot.
+         * Waits until other nodes can take over the connections, then hands the VIPs over. Refused with NOT_NOW if no
+         * node can.
          *
-         * @param force whether to hand over without that wait
-         * @return why traffic may still arrive although the node is in standby now; empty if the VIPs have left
+         * @param force whether to hand over without waiting
+         * @return the reason why traffic may still arrive in standby; empty if the VIPs have left this node
          */
         Optional<String> begin(boolean force);
 
         void end();
     }
 
-    /** Replaces the whole running configuration. Both methods throw {@link HttpError}; nothing has changed then. */
+    /** Replaces the whole running configuration. If a method throws {@link HttpError}, nothing has changed. */
     public interface Reload {
 
         /**
-         * Reads the file again.
+         * Reads the configuration file again.
          *
-         * @param dry only reports what would change
+         * @param dry whether to only report what would change
          */
         Outcome file(boolean dry);
 
         /**
-         * Applies a configuration from the request. It holds until the file is read again.
+         * Applies a configuration from a request. It stays in force until the file is read again.
          *
-         * @param tree configuration with the keys of the file
-         * @param dry only reports what would change
+         * @param tree the configuration, with the keys of the file
+         * @param dry whether to only report what would change
          */
         Outcome sent(Object tree, boolean dry);
     }
@@ -134,7 +135,7 @@ public record ManagedNode(
     /**
      * The result of a reload.
      *
-     * @param message one line
+     * @param message a one-line summary
      */
     public record Outcome(String message, List<Change> changes) {
 

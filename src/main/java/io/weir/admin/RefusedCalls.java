@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts the requests that the admin API refused because of their caller, and logs those that an operator should know of. Keys are
- * never logged, also not wrong ones: they are often another system's right one.
+ * Counts the requests that the admin API denied, and logs the suspicious ones. Keys are never logged, because a wrong
+ * key is often a valid key of another system.
  */
 public final class RefusedCalls {
 
@@ -25,7 +25,7 @@ public final class RefusedCalls {
 
     /** Why a request was refused. */
     public enum Reason {
-        /** Browsers come without a key at first, so this is not logged. */
+        /** Not logged, because a browser's first request never has a key. */
         NO_KEY(""),
         WRONG_KEY("with a wrong key"),
         TOO_MANY_WRONG_KEYS("after too many wrong keys"),
@@ -35,10 +35,10 @@ public final class RefusedCalls {
         FOREIGN_ORIGIN("by a web page of another origin, without a key"),
         TOO_MANY_REQUESTS("after too many requests");
 
-        private final String words;
+        private final String logText;
 
-        Reason(String words) {
-            this.words = words;
+        Reason(String logText) {
+            this.logText = logText;
         }
 
         /** The value of the metric's label. */
@@ -58,8 +58,10 @@ public final class RefusedCalls {
     }
 
     /**
+     * For tests.
+     *
      * @param nanos the clock, in nanoseconds
-     * @param log takes each line
+     * @param log receives each log line
      */
     RefusedCalls(LongSupplier nanos, Consumer<String> log) {
         this.log = log;
@@ -71,13 +73,14 @@ public final class RefusedCalls {
     public void add(Reason reason, IpAddress caller) {
         Tally tally = Objects.requireNonNull(tallies.get(reason));
         tally.count().incrementAndGet();
-        if (!reason.words.isEmpty()) {
+        if (!reason.logText.isEmpty()) {
             tally.pause()
-                    .write(more -> log.accept("admin API: refused a request of " + caller + " " + reason.words + more));
+                    .write(more ->
+                            log.accept("admin API: refused a request of " + caller + " " + reason.logText + more));
         }
     }
 
-    /** The number of refused requests for each reason, also those that did not occur. */
+    /** The number of denied requests for each reason, including zeros. */
     public Map<String, Long> counts() {
         Map<String, Long> byLabel = new TreeMap<>();
         tallies.forEach(

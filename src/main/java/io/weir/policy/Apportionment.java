@@ -2,17 +2,17 @@ package io.weir.policy;
 
 import java.util.stream.IntStream;
 
-/** Divides a whole number by weights into whole numbers. Each result differs from the exact share by less than one. */
+/** Splits an integer in proportion to weights. Each result differs from the exact share by less than one. */
 final class Apportionment {
 
     private Apportionment() {}
 
     /**
-     * The largest remainder method (Hamilton's): each gets its exact share rounded down, and the rest goes one each to the
-     * largest remainders; of equal ones, the earlier wins. Uses only integers, so the result is exact.
+     * Applies the largest remainder (Hamilton) method: each share is rounded down, and the leftover units go to the
+     * largest remainders. On a tie the earlier weight wins. Uses only integer arithmetic.
      *
-     * @param weights not negative, their sum not zero
-     * @param whole the number to divide; the results have this sum
+     * @param weights non-negative weights with a nonzero sum
+     * @param whole the number to split, which is the sum of the results
      */
     static int[] of(int[] weights, int whole) {
         long sum = sum(weights);
@@ -28,9 +28,8 @@ final class Apportionment {
             remainders[i] = scaled % sum;
             left -= shares[i];
         }
-        // A weight of zero has the remainder zero. The rest is smaller than the number of positive remainders, so zero
-        // weights
-        // get nothing.
+        // Zero weights get nothing: their remainder is zero, and there are fewer leftover units than positive
+        // remainders.
         IntStream.range(0, weights.length)
                 .boxed()
                 .sorted((a, b) -> Long.compare(remainders[b], remainders[a])) // stable: ties keep their order

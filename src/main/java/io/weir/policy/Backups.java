@@ -8,12 +8,13 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Decides which backups of a group serve. Targets have four ranks: ordinary, backup, replaced ordinary and replaced backup. While
- * fewer than {@code minTargets} ordinary targets can serve, the best other rank that can serve joins them.
+ * Decides which backups of a group serve. Targets have four ranks: ordinary, backup, replaced ordinary and replaced
+ * backup. While fewer than {@code minTargets} ordinary targets can serve, the best other rank that can serve is
+ * activated too.
  */
 public record Backups(int minTargets, UseBackups use) {
 
-    /** @param position of its target in the group; the addresses of a host name have the same */
+    /** @param position the target's position in the group; the addresses of one host name share a position */
     public record Member(Candidate candidate, UnhealthyOrigin doubt, boolean isBackup, int position) {
         private int rank() {
             return candidate.has(Cause.FAILED_OVER) ? REPLACED + (isBackup ? 1 : 0) : isBackup ? BACKUP : ORDINARY;
@@ -23,7 +24,7 @@ public record Backups(int minTargets, UseBackups use) {
             return candidate.without(Cause.FAILED_OVER);
         }
 
-        /** A mere doubt moves no traffic to a backup, because it may not come back. */
+        /** An unconfirmed failure does not move traffic to a backup, because the traffic might not fail back. */
         private boolean canServe() {
             return (doubt == UnhealthyOrigin.NONE ? admitted() : admitted().without(Cause.UNHEALTHY)).isSound();
         }
@@ -33,21 +34,21 @@ public record Backups(int minTargets, UseBackups use) {
     private static final int BACKUP = 1;
     private static final int REPLACED = 2;
 
-    /** The candidates, with those excluded that stand by. */
+    /** The candidates, with inactive backups excluded. */
     public List<Candidate> applied(List<Member> members) {
         if (members.stream().allMatch(member -> member.rank() == ORDINARY)) {
             return members.stream().map(Member::candidate).toList();
         }
-        Predicate<Member> isCalled = called(members);
+        Predicate<Member> isActivated = activated(members);
         return members.stream()
-                .map(member -> isCalled.test(member)
+                .map(member -> isActivated.test(member)
                         ? member.admitted()
                         : member.rank() == BACKUP ? member.candidate().excluded(Exclusion.BACKUP) : member.candidate())
                 .toList();
     }
 
-    /** If no target can serve, the best rank is tried that is not out for certain. */
-    private Predicate<Member> called(List<Member> members) {
+    /** Selects the members to activate. If no target can serve, it selects the best rank that is not definitely out. */
+    private Predicate<Member> activated(List<Member> members) {
         long ordinary = members.stream()
                 .filter(member -> member.rank() == ORDINARY && member.canServe())
                 .count();

@@ -10,12 +10,12 @@ import java.util.stream.Stream;
 /**
  * One target of a group with everything that affects its share of new connections.
  *
- * @param weight as configured, 0 to 65535
- * @param among how many candidates share that weight equally: the addresses of one host name; else 1
- * @param exclusions all that apply, foremost first
- * @param halfOpenShare while the circuit is half-open: how much of its weight it gets, 0 to 1
- * @param recoveryPercent 1 to 100; 100: it is not recovering
- * @param connectionsFactor what least connections without weights multiplies the weight by; else 1
+ * @param weight the configured weight, 0 to 65535
+ * @param among the number of candidates that share the weight equally: the addresses of one host name, otherwise 1
+ * @param exclusions all exclusions that apply, most important first
+ * @param halfOpenShare the fraction of its weight (0 to 1) that the target gets while its circuit is half-open
+ * @param recoveryPercent 1 to 100; 100 if the target is not recovering
+ * @param connectionsFactor the factor that unweighted least connections applies to the weight; otherwise 1
  */
 public record Candidate(
         int weight,
@@ -84,7 +84,7 @@ public record Candidate(
                 : new Candidate(weight, among, exclusions, halfOpenShare, recoveryPercent, factor);
     }
 
-    /** The main reason why it does not have its configured weight. */
+    /** The main reason why the target does not have its configured weight. */
     Optional<Cause> cause() {
         if (!exclusions.isEmpty()) {
             return Optional.of(exclusions.getFirst().cause());
@@ -95,7 +95,7 @@ public record Candidate(
         return recoveryPercent < 100 ? Optional.of(Cause.RECOVERING) : Optional.empty();
     }
 
-    /** Whether it is out for certain, so that it gets no connection even if all other targets fail. */
+    /** Whether the target is definitely out, so that it gets no connections even if all other targets fail. */
     boolean isFirmlyOut() {
         return exclusions.stream().anyMatch(exclusion -> exclusion.cause().isFirm());
     }
@@ -104,7 +104,7 @@ public record Candidate(
         return exclusions.stream().anyMatch(exclusion -> exclusion.cause() == cause);
     }
 
-    /** Whether it is meant to get nothing. Then the others do not take its weight over. */
+    /** Whether the target is idle by design. Its weight is then not redistributed to the others. */
     boolean isSpare() {
         return has(Cause.BACKUP) || has(Cause.NO_WEIGHT);
     }

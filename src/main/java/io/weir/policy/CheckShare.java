@@ -16,7 +16,7 @@ public final class CheckShare {
 
     private CheckShare() {}
 
-    /** @return this many of the nodes, or all if there are not more */
+    /** Returns {@code count} of the nodes, or all of them if there are fewer. */
     public static Set<NodeId> checkers(ProxyTarget target, Collection<NodeId> nodes, int count) {
         long print = Fnv1a.hash(target.proxy() + " " + target.endpoint());
         return nodes.stream()

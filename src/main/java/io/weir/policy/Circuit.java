@@ -6,7 +6,7 @@ import io.weir.model.Plural;
 import java.util.OptionalLong;
 
 /**
- * Whether a target of a proxy is cut off because its connections end badly.
+ * The circuit breaker state of a proxy's target. An open circuit excludes a target whose connections fail.
  *
  * <pre>
  * from        Counted                                           ForceOpen   ForceClose  Reset
@@ -32,7 +32,10 @@ public sealed interface Circuit {
 
     Circuit CLOSED = new Closed(ErrorWindow.EMPTY);
 
-    /** Early resets come up to a second after the handshake, and are counted up to a second later. */
+    /**
+     * How long to wait for early resets, which come up to a second after the handshake and are counted up to a second
+     * later.
+     */
     long SETTLE_MS = 2000;
 
     /** The shortest time that a trial waits for results, if reset-timeout is shorter: twice the usual timeout of a handshake. */
@@ -41,9 +44,9 @@ public sealed interface Circuit {
     record Closed(ErrorWindow window) implements Circuit {}
 
     /**
-     * @param held opened by the operator, who must also close it
-     * @param usual connections in the window when it opened, which is the usual load of the target
-     * @param why the reason for people
+     * @param held whether the operator opened the circuit, and must therefore close it
+     * @param usual the connections in the window when the circuit opened, taken as the target's usual load
+     * @param why a human-readable reason
      */
     record Open(long since, boolean held, long usual, String why) implements Circuit {}
 
@@ -59,13 +62,13 @@ public sealed interface Circuit {
         /** Closes the circuit as if the trial had been passed. */
         record ForceClose() implements Event {}
 
-        /** Returns to the state at the start, without any counts. */
+        /** Returns to the initial state and clears all counts. */
         record Reset() implements Event {}
 
         /** The circuit was opened for the whole cluster, by any node. */
         record PeerOpened(boolean held, String why) implements Event {}
 
-        /** The circuit was closed for the whole cluster, by this node. */
+        /** The given node closed the circuit for the whole cluster. */
         record PeerClosed(NodeId node) implements Event {}
     }
 
@@ -187,12 +190,12 @@ public sealed interface Circuit {
         return at.isPresent() ? OptionalLong.of(at.getAsLong() + more) : at;
     }
 
-    /** The interval at which the share on trial doubles. It is not shorter than the interval of the counts. */
+    /** The interval at which the trial share doubles. It is never shorter than the sampling interval. */
     private static long stepMs(CircuitBreaker breaker) {
         return Math.max(1000, breaker.resetTimeout().toMillis() / 10);
     }
 
-    /** The candidate with the effect of the circuit on its share. */
+    /** Applies the circuit's state to the candidate's share. */
     default Candidate applied(Candidate candidate, CircuitBreaker breaker, long now) {
         return switch (this) {
             case Closed closed -> candidate;

@@ -3,7 +3,9 @@ package io.weir.policy;
 import io.weir.model.ProxyTarget;
 import java.time.Duration;
 
-/** A decision of this node about a target, which its peers should know. With a time, it becomes a {@link SharedFact}. */
+/**
+ * A local decision about a target that must be sent to the peers. With a timestamp, it becomes a {@link SharedFact}.
+ */
 public sealed interface Decision {
 
     ProxyTarget target();

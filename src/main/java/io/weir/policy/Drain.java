@@ -25,10 +25,12 @@ public sealed interface Drain {
     Course course();
 
     /**
-     * @param timeout after which the drain ends even if connections are left
-     * @param initial connections at the start
-     * @param current connections at the last count
-     * @param uncounted peers that have not reported their connections yet, so neither number includes them
+     * The progress of a drain.
+     *
+     * @param timeout the time after which the drain ends even if connections are left
+     * @param initial the connections at the start
+     * @param current the connections at the last count
+     * @param uncounted peers that have not reported their connections yet, and are missing from both numbers
      */
     record Course(long since, Duration timeout, long initial, long current, Set<NodeId> uncounted) {
         public Course {
@@ -92,7 +94,8 @@ public sealed interface Drain {
     }
 
     /**
-     * The first drain of a target. Even without connections it ends only with the first count, because new ones may be under way.
+     * Starts a target's first drain. Even without connections it completes only at the first count, because new ones
+     * may be in flight.
      */
     static Drain start(Event.Start start, long now) {
         return new Draining(
@@ -110,7 +113,10 @@ public sealed interface Drain {
         };
     }
 
-    /** Whether it only keeps a target out that a backup has replaced. The engine begins such a drain, and it has no timeout. */
+    /**
+     * Whether this drain only keeps out a target that a backup has replaced. The engine starts such drains, and they
+     * have no timeout.
+     */
     default boolean isFailover() {
         return withholdsWeight() && course().timeout().isZero();
     }
@@ -161,7 +167,7 @@ public sealed interface Drain {
         return !(this instanceof Cancelled);
     }
 
-    /** When it ended; empty while it runs. */
+    /** When the drain ended; empty while it is running. */
     default OptionalLong endedAt() {
         return switch (this) {
             case Draining draining -> OptionalLong.empty();
@@ -171,7 +177,7 @@ public sealed interface Drain {
         };
     }
 
-    /** The latest time for the next count. */
+    /** The deadline by which the next count is needed. */
     default OptionalLong nextChange() {
         return this instanceof Draining && !isFailover() ? OptionalLong.of(course().deadline()) : OptionalLong.empty();
     }

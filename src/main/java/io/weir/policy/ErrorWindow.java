@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The samples of a time window, in about ten buckets. Old samples leave the window one bucket at a time.
+ * The samples of a sliding time window, in about ten buckets that expire one at a time.
  *
- * @param buckets oldest first
+ * @param buckets the buckets, oldest first
  */
 public record ErrorWindow(List<Bucket> buckets) {
 
@@ -15,7 +15,7 @@ public record ErrorWindow(List<Bucket> buckets) {
 
     private static final int BUCKETS = 10;
 
-    /** @param start when its time begins */
+    /** @param start the start of the bucket's time span */
     record Bucket(long start, Sample sample) {}
 
     public ErrorWindow {

@@ -3,8 +3,8 @@ package io.weir.policy;
 /**
  * The reason why a target gets no new connections, whatever its configured weight.
  *
- * @param cause one that excludes a target, not one that only lowers its weight
- * @param detail more for people, as in "connection refused"; may be empty
+ * @param cause a cause that excludes the target rather than only lowering its weight
+ * @param detail human-readable details, such as "connection refused"; may be empty
  */
 public record Exclusion(Cause cause, String detail) {
 
@@ -24,7 +24,11 @@ public record Exclusion(Cause cause, String detail) {
         }
     }
 
-    /** @param error of the last check; may be empty */
+    /**
+     * The exclusion of an unhealthy target.
+     *
+     * @param error the error of the last check; may be empty
+     */
     public static Exclusion unhealthy(String error) {
         return new Exclusion(Cause.UNHEALTHY, error);
     }

@@ -1,19 +1,19 @@
 package io.weir.policy;
 
 /**
- * The counters of the exchange of facts (health, circuits, drains) since the start.
+ * Counters of the exchange of facts (health, circuits, drains) since the start.
  *
- * @param known facts at present, also about targets that are not configured
- * @param said facts that this node has sent
+ * @param known the facts currently known, including those about unconfigured targets
+ * @param said facts sent by this node
  * @param heard facts received from peers, new or not
  * @param changed received facts that were new
- * @param exchanges digest exchanges that this node has started
- * @param agreed exchanges that were completed
+ * @param exchanges digest exchanges started by this node
+ * @param agreed completed exchanges
  * @param ahead facts from a clock that is more than a minute ahead of this host's
- * @param malformed dropped frames that no version sends
+ * @param malformed dropped invalid frames
  * @param otherVersion dropped frames from nodes of another version
- * @param noRoom dropped facts about targets that are not configured here, because too many of them were known
- * @param gossipLost gossip that arrived faster than it was processed; an exchange makes up for it
+ * @param noRoom facts about unconfigured targets that were dropped because too many were stored
+ * @param gossipLost gossip dropped because it arrived too fast; the next exchange repairs the loss
  */
 public record FactCounts(
         long known,
@@ -28,7 +28,7 @@ public record FactCounts(
         long noRoom,
         long gossipLost) {
 
-    /** Before anything was exchanged. */
+    /** All counters at zero. */
     public static final FactCounts NONE = new FactCounts(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
 
     public FactCounts withGossipLost(long lost) {

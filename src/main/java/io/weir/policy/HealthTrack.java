@@ -16,7 +16,7 @@ import java.util.OptionalLong;
  * A success resets the count of failures, and a failure that of successes. A target that is not checked (type NONE) is always
  * HEALTHY.
  *
- * @param check has the thresholds
+ * @param check the check's settings, with the thresholds
  * @param successes the number of successes since the last failure
  * @param failures the number of failures since the last success; one of the two is 0
  * @param since when the status last changed by a check; empty before that
@@ -24,7 +24,7 @@ import java.util.OptionalLong;
 public record HealthTrack(HealthCheck check, Status status, int successes, int failures, OptionalLong since) {
 
     public enum Status {
-        /** There is no result yet. The first one decides. */
+        /** There is no result yet. The first result sets the status. */
         UNKNOWN,
         HEALTHY,
         UNHEALTHY

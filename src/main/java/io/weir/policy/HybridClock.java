@@ -4,16 +4,16 @@ import io.weir.model.NodeId;
 import java.util.Optional;
 
 /**
- * A node's hybrid logical clock (Kulkarni et al., 2014). It follows the wall clock, but never goes back, and is never behind the
- * times that the node has received. There is one exception: a peer whose clock is far ahead does not move this clock. So the
- * peer's facts are later than all others about the same subject, until a node that knows them says something new: {@link #after}
- * then returns a later time. The peer's clock does no further harm.
+ * A node's hybrid logical clock (Kulkarni et al., 2014). It follows the wall clock, but never goes back, and is never
+ * behind a received timestamp. The exception is a peer whose clock is far ahead, which does not advance this clock.
+ * That peer's facts win until another node replaces them, for which {@link #after} returns a still later time. So a
+ * wrong clock affects only the facts that it stamped.
  *
  * @param time the last time that was sent or received
  */
 public record HybridClock(HybridTime time) {
 
-    /** If a peer's clock is further ahead of the own wall clock, it counts as wrong. */
+    /** A peer's clock counts as wrong if it is more than this far ahead of the local wall clock. */
     public static final long TOLERATED_MS = 60_000;
 
     /** The clock of a node that has neither sent nor received a time. */
@@ -44,7 +44,7 @@ public record HybridClock(HybridTime time) {
                 .orElse(time);
     }
 
-    /** Whether the other time is too far ahead, because its clock or the own one is wrong. */
+    /** Whether a timestamp is too far ahead, which means that the peer's clock or the local one is wrong. */
     public static boolean isAhead(HybridTime other, long wall) {
         return other.millis() - TOLERATED_MS > wall;
     }

@@ -4,15 +4,15 @@ import io.weir.model.NodeId;
 import java.util.Comparator;
 
 /**
- * The time of a fact: close to the wall clock, and always later than all facts that its node knew.
+ * The timestamp of a fact: close to the wall clock, and always later than all facts that its node knew.
  *
- * @param millis since 1970, 0 to {@link #LATEST}
- * @param counter distinguishes times in the same millisecond
- * @param node the node that made the fact
+ * @param millis milliseconds since 1970, 0 to {@link #LATEST}
+ * @param counter orders timestamps within a millisecond
+ * @param node the node that created the fact
  */
 public record HybridTime(long millis, int counter, NodeId node) implements Comparable<HybridTime> {
 
-    /** In the year 6429. Later times are invalid. */
+    /** The largest valid time, in the year 6429. */
     public static final long LATEST = (1L << 47) - 1;
 
     private static final Comparator<HybridTime> ORDER = Comparator.comparingLong(HybridTime::millis)
@@ -25,7 +25,7 @@ public record HybridTime(long millis, int counter, NodeId node) implements Compa
         }
     }
 
-    /** The next later time, whichever node made this one. */
+    /** The next timestamp after this one, issued by the given node. */
     HybridTime next(NodeId by) {
         return counter == Integer.MAX_VALUE
                 ? new HybridTime(millis + 1, 0, by)

@@ -5,17 +5,19 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Only for programs that use it: the data path compares the connections itself.
+ * Part of the released Java API only. The node does not use it, because the data path compares connection counts
+ * itself.
  *
- * <p>Adjusts the shares of one group to its live connections: a target with fewer connections for its weight than the others gets
- * more new ones.
+ * <p>Adjusts the shares of one group to its live connections: a target with fewer connections per weight gets more new
+ * ones.
  *
- * <p>A target's load is its connections divided by its weight, or its connections if weights are ignored. The goal of its level
- * is the inverse square of its load relative to the mean. Each update moves the level a quarter of the way to its goal, on a
- * logarithmic scale. This is a damped loop for connections of any lifetime: if they live much shorter than an interval, a quarter
- * of the distance is left after each update; if they live about four intervals, the damping ratio has its minimum of 1/√3. A
- * target whose connections live k times as long as those of the others gets the cube root of k times as many. A higher power than
- * the square would balance that better, but oscillate.
+ * <p>A target's load is its connections divided by its weight, or just its connections if weights are ignored. Its
+ * level is a factor on its share, whose goal is the inverse square of its load relative to the mean. Each update moves
+ * the level a quarter of the way to that goal, on a logarithmic scale. The loop is damped for any connection lifetime.
+ * If connections are much shorter than an interval, a quarter of the error remains after each update. If they last
+ * about four intervals, the damping ratio has its minimum of 1/√3. A target whose connections last k times as long as
+ * the others' ends up with the cube root of k times as many. A higher power than the square would balance better, but
+ * oscillate.
  *
  * @param levels the targets' levels at the last update
  */
@@ -27,7 +29,7 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
     private static final double POWER = 2;
 
     /**
-     * The largest distance of a level from the middle, so that an empty target is not flooded and a full one still gets
+     * Limits a level's distance from the mean, so that an idle target is not flooded and a busy one still gets
      * connections.
      */
     private static final double FURTHEST = Math.log(4);
@@ -36,8 +38,8 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
     private static final double SMALLEST_CHANGE = Math.log(1.02);
 
     /**
-     * @param weight as configured
-     * @param connections the present number
+     * @param weight the configured weight
+     * @param connections the current number of connections
      */
     public record Load(double weight, long connections) {}
 
@@ -46,10 +48,10 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
     }
 
     /**
-     * The levels after an update.
+     * Computes the next levels.
      *
-     * @param loads the targets that may get connections; a new or returning one starts in the middle
-     * @param weighted whether connections are compared by weight
+     * @param loads the targets that may get connections; a new or returning target starts at level 1
+     * @param weighted whether connections are compared relative to weights
      */
     public LeastConnections after(Map<Endpoint, Load> loads, boolean weighted) {
         Map<Endpoint, Double> logarithms = new TreeMap<>();
@@ -57,9 +59,7 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
                 .mapToDouble(load -> weighted ? load.weight() : 1)
                 .average()
                 .orElse(1);
-        // Adds one connection by weight to each target, so that an empty target has a logarithm, and small numbers have
-        // a small
-        // effect.
+        // Add about one connection to each target. That avoids log(0), and damps the effect of small counts.
         loads.forEach((endpoint, load) -> logarithms.put(
                 endpoint, Math.log(load.connections() / (weighted ? load.weight() : 1) + 1 / meanWeight)));
         double mean = mean(logarithms);
@@ -68,18 +68,18 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
                 next.put(endpoint, (1 - STEP) * Math.log(level(endpoint)) - STEP * POWER * (logarithm - mean)));
         double middle = mean(next);
         next.replaceAll((endpoint, level) -> Math.clamp(level - middle, -FURTHEST, FURTHEST));
-        boolean isNews = !next.keySet().equals(levels.keySet())
+        boolean hasChanged = !next.keySet().equals(levels.keySet())
                 || next.entrySet().stream()
                         .anyMatch(entry ->
                                 Math.abs(entry.getValue() - Math.log(level(entry.getKey()))) >= SMALLEST_CHANGE);
         next.replaceAll((endpoint, level) -> Math.exp(level));
-        return isNews ? new LeastConnections(next) : this;
+        return hasChanged ? new LeastConnections(next) : this;
     }
 
     /**
-     * The factor for the configured weight of a target, relative to the others of its group.
+     * The factor for a target's configured weight, relative to the others in its group.
      *
-     * @param weight as configured
+     * @param weight the configured weight
      */
     public double factor(Endpoint target, double weight, boolean weighted) {
         return weighted ? level(target) : level(target) / weight;

@@ -10,39 +10,40 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /**
- * Weighted consistent hashing by Eisenbud et al., "Maglev: A Fast and Reliable Software Network Load Balancer" (NSDI 2016),
- * section 3.4. Each target has its own permutation of the slots. In turns, each takes the next free slot of its permutation.
- * Different from the paper, each target has a quota, of which it takes a part in each turn. So its share is exact to one slot.
+ * Weighted consistent hashing by Eisenbud et al., "Maglev: A Fast and Reliable Software Network Load Balancer" (NSDI
+ * 2016), section 3.4. Each target has its own permutation of the slots, and in each round takes the next free slots of
+ * that permutation. Unlike in the paper, each target has a quota that is spread over the rounds, so its share is exact
+ * to one slot.
  *
- * <p>A pure function of targets, weights and size: every node of a cluster computes the same table.
+ * <p>This is a pure function of targets, weights and size, so every node of a cluster computes the same table.
  */
 public final class Maglev {
 
-    /** The number of turns in which a quota is taken. More turns are fairer between large and small targets, but slower. */
-    private static final int MOST_TURNS = 1024;
+    /** The maximum number of rounds. More rounds are fairer between large and small targets, but slower. */
+    private static final int MAX_ROUNDS = 1024;
 
     private Maglev() {}
 
     /**
      * Fills a table.
      *
-     * @param targets without duplicates; their order does not matter
+     * @param targets distinct targets in any order
      * @param weights the relative weight of each target; 0 for no slot; not all 0
-     * @param size 1 or a prime
-     * @return for each slot the position of its target in {@code targets}
+     * @param size the number of slots: 1 or a prime
+     * @return for each slot, the position of its target in {@code targets}
      */
     public static int[] slots(List<Endpoint> targets, int[] weights, int size) {
         return slots(names(targets), weights, size);
     }
 
-    /** The names that place targets by address and port: any difference leads to another table. */
+    /** Hash keys made of address and port. A different port gives a different table. */
     public static String[] names(List<Endpoint> targets) {
         return targets.stream().map(Endpoint::toString).toArray(String[]::new);
     }
 
     /**
-     * The names that place targets by their address. So groups of the same hosts with the same weights have the same hosts in the
-     * same slots, whatever the ports. Several targets on one host count from its lowest port on.
+     * Hash keys made of the address alone, so that groups with the same hosts and weights get the same table whatever
+     * their ports. Several targets on one host are numbered in port order.
      */
     public static String[] hosts(List<Endpoint> targets) {
         String[] names = new String[targets.size()];
@@ -58,7 +59,7 @@ public final class Maglev {
         return names;
     }
 
-    /** The same for targets that are placed by these names, each different. */
+    /** Fills a table for targets with the given distinct hash keys. */
     public static int[] slots(String[] names, int[] weights, int size) {
         if (names.length != weights.length) {
             throw new IllegalArgumentException(
@@ -85,9 +86,9 @@ public final class Maglev {
         private final int[] next;
         private final int[] skip;
         private final int[] slots;
-        private final long[]
-                taken; // one bit for each slot, so that it fits into the processor's nearest cache: the last turns
-        // probe many slots
+
+        /** One bit per slot, so that it fits into the L1 cache. That matters because the last rounds probe many slots. */
+        private final long[] taken;
 
         Filling(int size, int targets) {
             this.size = size;
@@ -104,10 +105,9 @@ public final class Maglev {
         }
 
         int[] take(int[] quotas, int[] order) {
-            int rounds = Math.min(MOST_TURNS, Arrays.stream(quotas).max().orElseThrow());
+            int rounds = Math.min(MAX_ROUNDS, Arrays.stream(quotas).max().orElseThrow());
             // After each round, a target has floor(quota * rounds done / rounds) slots. The remainder is carried over,
-            // because a
-            // division for each target and round would take longer than everything else.
+            // because a division for each target and round would dominate the run time.
             int[] carried = new int[quotas.length];
             for (int round = 0; round < rounds; round++) {
                 for (int place = 0; place < quotas.length; place++) {

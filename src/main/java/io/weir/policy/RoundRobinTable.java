@@ -11,9 +11,12 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** The table for round robin: the targets in the order of their turns, each as often as its weight says and evenly spread. */
+/** The table for round robin: each target appears in proportion to its weight, evenly spread. */
 public final class RoundRobinTable {
-    /** The list of a table's members and weights has room for a sixteenth of its slots, see {@code bpf/select/members.h}. */
+    /**
+     * A table's member list has room for a sixteenth as many entries as the table has slots, see {@code
+     * bpf/select/members.h}.
+     */
     private static final int SLOTS_FOR_MEMBER = 32;
 
     private static final int MEMBERS_FOR_COUNTS = 4;
@@ -21,9 +24,10 @@ public final class RoundRobinTable {
     private RoundRobinTable() {}
 
     /**
-     * The possible sizes, best first. The best one holds whole rounds, so that no turn is skipped or repeated where the table wraps.
+     * The possible table sizes, best first. The best size holds whole rounds, so that no target is skipped or repeated
+     * where the table wraps.
      *
-     * @param usual what {@link TableSize} allows for the group
+     * @param usual the sizes that {@link TableSize} allows for the group
      */
     public static List<Integer> sizes(int[] weights, List<Integer> usual) {
         int divisor = divisor(weights);
@@ -36,9 +40,10 @@ public final class RoundRobinTable {
     }
 
     /**
-     * Target k of the n that have one weight has its turn number i at the time (i + (k + 1/2) / n) / weight.
+     * Fills the table. If n targets have the same weight, the i-th slot of the k-th is ordered at (i + (k + 1/2) / n) /
+     * weight.
      *
-     * @return for each slot the position of its target in {@code weights}
+     * @return for each slot, the position of its target in {@code weights}
      */
     public static int[] slots(int[] weights, int size) {
         record Turn(double time, int position, int number) {}

@@ -1,12 +1,12 @@
 package io.weir.policy;
 
 /**
- * The connections to one target since the previous sample. Results come later than starts: a target that does not answer is only
- * noticed after the handshake's timeout.
+ * The connections to one target since the previous sample. Results lag behind starts, because a silent target is
+ * detected only at the handshake timeout.
  *
  * @param started new TCP connections
- * @param concluded connections with a known result, good or bad, and failed health checks
- * @param errors bad results; a connection that was reset early was counted as a good one before
+ * @param concluded connections with a known result, good or bad, plus failed health checks
+ * @param errors bad results; a connection that was reset early was first counted as good
  */
 public record Sample(long started, long concluded, long errors) {
 
@@ -20,13 +20,13 @@ public record Sample(long started, long concluded, long errors) {
     }
 
     /**
-     * Makes a sample from differences of the data path's counters, and failed health checks.
+     * Creates a sample from the increments of the data path's counters and from failed health checks.
      *
      * @param syns new connections
-     * @param handshakes completed
-     * @param handshakeResets answered by RST
-     * @param handshakeTimeouts not completed in time
-     * @param earlyResets reset by the target within a second of the handshake
+     * @param handshakes completed handshakes
+     * @param handshakeResets handshakes answered with RST
+     * @param handshakeTimeouts handshakes that timed out
+     * @param earlyResets connections that the target reset within a second of the handshake
      */
     public static Sample of(
             long syns,

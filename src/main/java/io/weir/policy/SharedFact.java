@@ -21,7 +21,7 @@ public sealed interface SharedFact {
 
     Kind kind();
 
-    /** The time of the latest change in it. */
+    /** The time of the fact's latest change. */
     HybridTime at();
 
     /** The node that made the latest change. */
@@ -30,11 +30,11 @@ public sealed interface SharedFact {
     }
 
     /**
-     * The result of a node's health checks. The latest result counts.
+     * The result of a node's health checks. The latest result wins.
      *
-     * @param upheld false if no node stands for this result any more: the node that reported the target as unhealthy no longer
-     *     checks it, and withdraws the result. A node with another result reports it
-     * @param byHand set by an operator and not by a check. Only a check that sees the target change overrides it
+     * @param upheld false if the result was withdrawn, because the node that reported the target as unhealthy no longer
+     *     checks it. Any node with a different result then reports its own.
+     * @param byHand whether an operator set the result. Only a check that sees the target's status change overrides it.
      */
     record Health(boolean healthy, String error, boolean upheld, boolean byHand, HybridTime at) implements SharedFact {
 
@@ -65,12 +65,12 @@ public sealed interface SharedFact {
     }
 
     /**
-     * A circuit that was opened, and possibly closed again. Closing it starts a new epoch, and the node that closes must know the
-     * previous one. Within an epoch, open wins.
+     * A circuit that was opened, and possibly closed again. Closing starts a new epoch, so the closing node must know
+     * the previous one. Within an epoch, open wins.
      *
-     * @param epoch from 1
-     * @param held opened by the operator, who must also close it
-     * @param why the reason why it is open
+     * @param epoch the epoch, starting at 1
+     * @param held whether the operator opened the circuit, and must therefore close it
+     * @param why the reason why the circuit is open
      */
     record Circuit(long epoch, boolean open, boolean held, String why, HybridTime at) implements SharedFact {
 
@@ -94,12 +94,12 @@ public sealed interface SharedFact {
     }
 
     /**
-     * A drain, and possibly its end. An undrain ends the drains that its node knew, but not a later one that started elsewhere at
-     * the same time.
+     * A drain, and possibly its end. An undrain ends the drains that its node knew of, but not a concurrent later drain
+     * on another node.
      *
-     * @param began the start of the latest known drain; its node is where it started
-     * @param timeout the timeout of this drain
-     * @param undone the start of the latest drain that was ended by an undrain
+     * @param began the start of the latest known drain, stamped by the node that started it
+     * @param timeout the timeout of that drain
+     * @param undone the start of the latest drain that an undrain has ended
      */
     record Drain(HybridTime began, Duration timeout, Optional<HybridTime> undone) implements SharedFact {
 
@@ -130,9 +130,9 @@ public sealed interface SharedFact {
     }
 
     /**
-     * The operator's override of the checks. The latest one counts.
+     * The operator's override of the checks. The latest override wins.
      *
-     * @param healthy empty after a release: the checks count again
+     * @param healthy the forced health; empty once the override is released
      */
     record Forced(Optional<Boolean> healthy, HybridTime at) implements SharedFact {
 
@@ -147,8 +147,9 @@ public sealed interface SharedFact {
     }
 
     /**
-     * @param other a fact about the same target
-     * @throws IllegalArgumentException if it is of another kind
+     * Merges two facts about the same target.
+     *
+     * @throws IllegalArgumentException if they are of different kinds
      */
     static SharedFact merge(SharedFact one, SharedFact other) {
         return switch (one) {

@@ -4,9 +4,9 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The number of slots of a Maglev table. Sizes are primes, as the permutations need, and close to powers of two. So a growing
- * group rarely gets another size, which would move nearly all new connections. The largest is 655,373, the large table of the
- * paper.
+ * The number of slots of a Maglev table. Sizes are primes, as the permutations require, and about double with each
+ * step. So a growing group rarely changes size, which would remap nearly all new connections. The largest is 655,373,
+ * the paper's large table.
  */
 public final class TableSize {
 

@@ -3,13 +3,13 @@ package io.weir.policy;
 /**
  * The effect of an event on a state machine.
  *
- * @param state the state after it
- * @param why one sentence for people: the reason for a change or a refusal; empty if nothing changed
+ * @param state the state after the event
+ * @param why a human-readable reason for the change or refusal; empty if nothing changed
  */
 public record Transition<S>(Outcome outcome, S state, String why) {
 
     public enum Outcome {
-        /** The same state, possibly with other numbers. */
+        /** The state is the same, but its counters may differ. */
         STAYED,
         CHANGED,
         /** The event is not possible in this state, and had no effect. */

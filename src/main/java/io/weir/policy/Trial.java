@@ -3,11 +3,11 @@ package io.weir.policy;
 import java.util.OptionalLong;
 
 /**
- * The few connections by which a half-open circuit tests its target.
+ * The few connections with which a half-open circuit tests its target.
  *
  * @param since when the circuit became half-open
- * @param firstShare of the target's weight, above 0 and up to 1
- * @param seen its connections so far
+ * @param firstShare the initial fraction of the target's weight, above 0 and up to 1
+ * @param seen the trial's connections so far
  * @param filledAt when the allowed number of connections had started; empty before that
  * @param passedAt when the required number of connections had succeeded; empty before that
  */
@@ -44,14 +44,14 @@ public record Trial(long since, double firstShare, Sample seen, OptionalLong fil
     }
 
     /**
-     * The share of the target's weight. It doubles at an interval, so that a target with few clients is tested in the end. It is
-     * 0 while enough connections are under way.
+     * The current fraction of the target's weight. It doubles at each step, so that a target with few clients is tested
+     * eventually. It is 0 once enough connections have started.
      */
     double share(long stepMs, long now) {
         return filledAt.isPresent() ? 0 : Math.min(1, firstShare * (1L << doublings(stepMs, now)));
     }
 
-    /** The latest time at which the share is 1. */
+    /** The time at which the share reaches 1. */
     long fullAt(long stepMs) {
         int needed = 0;
         while (firstShare * (1L << needed) < 1) {

@@ -11,16 +11,18 @@ import java.util.stream.IntStream;
 public enum UnhealthyOrigin {
     /** The target is healthy, or has failed this node's own checks. */
     NONE,
-    /** It has passed this node's last check, but a peer reports a failure. The trouble may be the peer's own. */
+    /**
+     * The target passed this node's last check, but a peer reports a failure. The problem may be on the peer's side.
+     */
     REPORTED,
-    /** Its first check has no result yet. */
+    /** The target's first check has no result yet. */
     UNCHECKED;
 
     /**
-     * Takes doubted targets back into a group that has no sound one: first the reported ones, then the unchecked ones. A proxy
-     * that rejects clients never uses an unchecked target, which may be the replica of a database.
+     * If a group has no sound target, readmits first the reported targets and then the unchecked ones. A proxy that
+     * rejects clients never uses an unchecked target, which may be a database replica.
      *
-     * @param doubts in the order of the candidates
+     * @param doubts the origin for each candidate, in the same order
      */
     public static List<Candidate> readmitted(
             List<Candidate> candidates, List<UnhealthyOrigin> doubts, WhenNoTarget whenNoTarget) {

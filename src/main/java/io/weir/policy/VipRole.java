@@ -7,7 +7,7 @@ import java.util.Optional;
  * Whether this node has the VIPs of one VRRP instance, by keepalived's reports.
  *
  * <pre>
- * from \ told   MASTER    BACKUP    FAULT    STOP
+ * from \ report MASTER    BACKUP    FAULT    STOP
  * (nothing)     Master    Backup    Fault    Stopped
  * Master        stays     Backup    Fault    Stopped
  * Backup        Master    stays     Fault    Stopped
@@ -19,7 +19,7 @@ import java.util.Optional;
  */
 public sealed interface VipRole {
 
-    /** Milliseconds since 1970. */
+    /** When the node entered this role, in milliseconds since 1970. */
     long since();
 
     /** This node has the VIPs. */
@@ -34,14 +34,14 @@ public sealed interface VipRole {
     /** keepalived was stopped, or the instance was taken out of its configuration. */
     record Stopped(long since) implements VipRole {}
 
-    /** keepalived's reports. */
+    /** The states that keepalived reports. */
     enum Told {
         MASTER,
         BACKUP,
         FAULT,
         STOP;
 
-        /** Parses keepalived's word; empty if it is unknown. */
+        /** Parses a state name from keepalived; empty if it is unknown. */
         public static Optional<Told> of(String word) {
             return switch (word) {
                 case "MASTER", "MASTER_RX_LOWER_PRI", "MASTER_PRIORITY" -> Optional.of(MASTER);

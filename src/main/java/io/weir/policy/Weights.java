@@ -22,7 +22,7 @@ public final class Weights {
     /** The reason for an effective weight. */
     public sealed interface Reason {
 
-        /** For people, without a full stop. */
+        /** A human-readable reason, without a full stop. */
         String text();
 
         record Configured() implements Reason {
@@ -33,9 +33,9 @@ public final class Weights {
         }
 
         /**
-         * It took over a part of the weight of excluded targets.
+         * The target took over part of the weight of excluded targets.
          *
-         * @param from the causes of their exclusion, not empty
+         * @param from the causes of their exclusion; not empty
          */
         record Redistributed(Set<Cause> from) implements Reason {
             public Redistributed {
@@ -56,12 +56,12 @@ public final class Weights {
         }
 
         /**
-         * @param isLast whether no target of the group gets anything, so that no other one takes over
-         * @param whenNoTarget what becomes of new connections then
+         * @param isLast whether the whole group is excluded, so that no other target takes over
+         * @param whenNoTarget what then happens to new connections
          */
         record Excluded(Exclusion exclusion, boolean isLast, WhenNoTarget whenNoTarget) implements Reason {
 
-            /** Of a group whose clients are not told. */
+            /** For a group that silently drops connections when it has no target. */
             public Excluded(Exclusion exclusion, boolean isLast) {
                 this(exclusion, isLast, WhenNoTarget.DROP);
             }
@@ -74,7 +74,8 @@ public final class Weights {
         }
 
         /**
-         * No target is known to be healthy, so each one that may only be failing keeps its configured weight.
+         * No target is known to be healthy, so all targets that are only suspected of failing keep their configured
+         * weights.
          *
          * @param own the cause for this target
          */
@@ -85,7 +86,7 @@ public final class Weights {
             }
         }
 
-        /** @param share the share of its weight; 0 while its trial connections are under way */
+        /** @param share the fraction of the target's weight; 0 while its trial connections are in progress */
         record HalfOpen(double share) implements Reason {
             @Override
             public String text() {
@@ -117,22 +118,26 @@ public final class Weights {
     public record Effective(int weight, int parts, Reason reason) {}
 
     /**
-     * Computes all effective weights; nothing else does. Excluded targets get 0. The others share the sum of all configured
-     * weights in proportion to configured weight × recovery × half-open share × least-connections factor. The result is rounded
-     * once by the largest remainder; of equal ones, the earlier wins. For example, {@code [50 30 20]} without the middle one
-     * becomes {@code [71 0 29]}.
+     * The only place that computes effective weights. Excluded targets get 0. The others share the sum of all
+     * configured weights in proportion to configured weight × recovery × half-open share × least-connections factor.
+     * The result is rounded once by the largest remainder, and on a tie the earlier target wins. For example, {@code
+     * [50 30 20]} without the middle target becomes {@code [71 0 29]}.
      *
-     * <p>If all targets are excluded or half-open, those that are only unhealthy, cut off or half-open share the sum by their
-     * configured weights. A target that may fail is better than none, and a target on trial must not get everything. If all are
-     * out for certain (drained, administratively down, unresolved, without an interface), all get 0.
+     * <p>If all targets are excluded or half-open, those that are only unhealthy, cut off or half-open share the sum by
+     * their configured weights. A target that may fail is better than none, and a target on trial must not get
+     * everything. If all are definitely out (drained, administratively down, unresolved, without an interface), all get
+     * 0.
      *
-     * @return in the order of the candidates
+     * @return the weights in the order of the candidates
      */
     public static List<Effective> effective(List<Candidate> candidates) {
         return effective(candidates, WhenNoTarget.DROP);
     }
 
-    /** With {@link WhenNoTarget#REJECT}, excluded targets get 0 also when all are: their clients had better go elsewhere. */
+    /**
+     * With {@link WhenNoTarget#REJECT}, excluded targets get 0 even if all are excluded, so that clients can try
+     * elsewhere.
+     */
     public static List<Effective> effective(List<Candidate> candidates, WhenNoTarget whenNoTarget) {
         boolean isFinal = whenNoTarget == WhenNoTarget.REJECT;
         boolean anySound = candidates.stream().anyMatch(Candidate::isSound);
@@ -157,7 +162,7 @@ public final class Weights {
         return List.copyOf(result);
     }
 
-    /** Of small weights each is rounded alone: 1 1 1 without the middle one is 2 0 2, and not 2 0 1. */
+    /** Small weights are rounded independently, so that 1 1 1 without the middle target becomes 2 0 2 and not 2 0 1. */
     private static int[] shares(int[] parts, int whole) {
         if (whole >= 100 || parts.length > Group.MAX_PERCENT_TARGETS) {
             return Apportionment.of(parts, whole);
@@ -183,8 +188,8 @@ public final class Weights {
     }
 
     /**
-     * Uses the weights as they are if they are whole numbers, so that an undisturbed group has its configured weights; otherwise
-     * a finer scale.
+     * Keeps integer weights unchanged, so that an undisturbed group has its configured weights. Other weights are
+     * scaled up.
      */
     private static int[] parts(List<Candidate> candidates, ToDoubleFunction<Candidate> share) {
         double[] exact = candidates.stream().mapToDouble(share).toArray();

@@ -17,7 +17,7 @@ interface Check {
     /** The result of a check that was cancelled because the node is stopping. */
     CheckResult CANCELLED = new CheckResult.NotMade("health checks have ended");
 
-    /** @throws IOException if the target does not answer, or not as it should */
+    /** @throws IOException if the target does not answer, or answers incorrectly */
     CheckResult run(Probe probe, CheckConnection connection) throws IOException;
 
     /** @param commands see {@link io.weir.model.Settings#commands} */

@@ -19,9 +19,8 @@ import java.util.concurrent.TimeUnit;
 import jdk.net.ExtendedSocketOptions;
 
 /**
- * The connection of one health check. One deadline covers the whole check: when it passes, the socket is closed, which
- * ends every blocking call on it. With a timeout for each read, a server that sends a byte now and then could delay the
- * check for ever.
+ * The connection of one health check. A single deadline covers the whole check and closes the socket, which ends every
+ * blocking call. With per-read timeouts, a server that trickles bytes could delay the check forever.
  */
 final class CheckConnection implements AutoCloseable {
 
@@ -32,10 +31,10 @@ final class CheckConnection implements AutoCloseable {
         ANSWER("connected, but no whole answer"),
         DATAGRAM("no answer");
 
-        private final String missed;
+        private final String timeoutMessage;
 
-        Phase(String missed) {
-            this.missed = missed;
+        Phase(String timeoutMessage) {
+            this.timeoutMessage = timeoutMessage;
         }
     }
 
@@ -63,13 +62,13 @@ final class CheckConnection implements AutoCloseable {
         closeSocket();
     }
 
-    /** Ends the check early, because the node stops. */
+    /** Cancels the check because the node is stopping. */
     void abandon() {
         abandoned = true;
         closeSocket();
     }
 
-    /** Connects as the proxy's clients do, and with TLS if the check's type has it. */
+    /** Connects the way the proxy's clients do, with TLS if the check's type uses it. */
     Socket stream(Probe probe) throws IOException {
         ClientPath way = probe.way();
         if (way.detour().isPresent()) {
@@ -92,8 +91,9 @@ final class CheckConnection implements AutoCloseable {
     }
 
     /**
-     * Waits for the target's SYN-ACK, and answers it with a reset when this connection is closed. The kernel holds the last ACK of the
-     * handshake back for 200 ms, so the target's program never gets the connection. MySQL and MariaDB would count it as a failed login.
+     * Waits for the target's SYN-ACK, and resets the connection on close. The kernel delays the last ACK of the
+     * handshake by 200 ms, so the target's application never accepts the connection. MySQL and MariaDB would count an
+     * accepted one as a failed login.
      */
     void halfOpen(Probe probe) throws IOException {
         socket.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);
@@ -110,11 +110,11 @@ final class CheckConnection implements AutoCloseable {
         return new SendExpect(out::write, in::read, this::hasExpired);
     }
 
-    /** Datagrams go to the target's own address, also in direct server return. */
+    /** Opens a UDP dialogue. Datagrams go to the target's own address, even in direct server return. */
     SendExpect datagrams(Probe probe) throws IOException {
         DatagramSocket udp = new DatagramSocket();
         datagrams = Optional.of(udp);
-        if (socket.isClosed()) { // the deadline has missed this socket
+        if (socket.isClosed()) { // the deadline expired before this socket existed
             udp.close();
         }
         destination = Optional.of(address(probe.place()));
@@ -130,7 +130,7 @@ final class CheckConnection implements AutoCloseable {
                 this::hasExpired);
     }
 
-    /** Whether the check has failed before it could open its TCP connection. */
+    /** Whether the check is still waiting for its TCP connection to open. */
     boolean isConnecting() {
         return phase == Phase.CONNECT && datagrams.isEmpty();
     }
@@ -143,7 +143,7 @@ final class CheckConnection implements AutoCloseable {
         return new CheckResult.Passed(elapsed(), message);
     }
 
-    /** The result for a database that has told its role. */
+    /** The result for a database that has reported its role. */
     CheckResult hasRole(boolean isPrimary, CheckOptions.Role wanted) {
         String message = isPrimary ? "it is the primary" : "it is a replica";
         return isPrimary == (wanted == CheckOptions.Role.PRIMARY)
@@ -174,7 +174,7 @@ final class CheckConnection implements AutoCloseable {
     }
 
     /**
-     * The check result for an exception on this connection. Uses the kernel's error text, unless the deadline has
+     * Converts an exception on this connection into a check result. Uses the kernel's error text, unless the deadline
      * closed the socket.
      */
     CheckResult failureResult(IOException failure) {
@@ -183,7 +183,7 @@ final class CheckConnection implements AutoCloseable {
         }
         CheckResult result = expired && !(failure instanceof SendExpect.UnexpectedException)
                 ? new CheckResult.Failed(
-                        CheckError.TIMEOUT, elapsed(), phase.missed + " within " + timeout.toMillis() + " ms")
+                        CheckError.TIMEOUT, elapsed(), phase.timeoutMessage + " within " + timeout.toMillis() + " ms")
                 : FailureClassifier.classify(failure, phase, elapsed());
         return result instanceof CheckResult.Failed failed
                         && (phase == Phase.CONNECT || phase == Phase.DATAGRAM)

@@ -12,19 +12,19 @@ public enum CheckError {
     CONNECTION_CLOSED,
     /** No complete answer within the timeout of the check. */
     TIMEOUT,
-    /** No route: no router is reachable, or the neighbour does not answer. */
+    /** No router is reachable, or the next hop does not answer ARP or neighbor discovery. */
     NO_ROUTE,
     /** This host has no route to the target, or the link of that route is down. */
     NETWORK_UNREACHABLE,
     /** The interface of a link-local target does not exist. */
     NO_INTERFACE,
-    /** An HTTP status that is not among the expected codes, or an exit code that is not 0. */
+    /** An unexpected HTTP status, or a nonzero exit code. */
     UNEXPECTED_STATUS,
-    /** An answer that is not of the protocol, or not the expected one. */
+    /** The response violates the protocol, or is not the expected one. */
     BAD_RESPONSE,
     /** No common protocol version or cipher, or the server does not use TLS. */
     TLS_FAILED,
-    /** An untrusted or expired certificate, or one for another name, where certificates are verified. */
+    /** The certificate is untrusted, expired or for another name. Occurs only with {@code :verify-tls}. */
     BAD_CERTIFICATE,
     /** Any other error of the kernel. */
     FAILED;

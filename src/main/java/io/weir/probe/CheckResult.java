@@ -5,13 +5,13 @@ import java.time.Duration;
 /** The result of one health check. */
 public sealed interface CheckResult {
 
-    /** A message for people: {@code HTTP 200}, {@code connected, but no answer within 3000 ms}. */
+    /** A human-readable message, such as {@code HTTP 200}. */
     String message();
 
     /**
      * The target passed the check.
      *
-     * @param latency from the first packet until the connection was established, or until the header of the HTTP answer
+     * @param latency the time from the first packet until the connection was established or the HTTP response header
      *     was read
      */
     record Passed(Duration latency, String message) implements CheckResult {}
@@ -19,13 +19,13 @@ public sealed interface CheckResult {
     /**
      * The target failed the check.
      *
-     * @param latency until the failure was known
+     * @param latency the time until the failure was detected
      */
     record Failed(CheckError error, Duration latency, String message) implements CheckResult {}
 
     /**
-     * This host could not make the check, because it has no free descriptors, memory or local ports. The result says
-     * nothing about the target and does not count.
+     * This host could not run the check, for example because it is out of descriptors, memory or local ports. The
+     * result does not affect the target's health.
      */
     record NotMade(String message) implements CheckResult {}
 }

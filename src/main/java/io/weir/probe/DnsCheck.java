@@ -10,9 +10,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** {@code :type :dns} (RFC 1035, section 4.1). Without a {@code :query} it asks for the servers of the root, and even a refusal shows that the server works. */
+/**
+ * {@code :type :dns} (RFC 1035, section 4.1). Without a {@code :query} it asks for the root name servers, and any reply
+ * passes, even a refusal.
+ */
 record DnsCheck() implements Check {
-    /** The header behind its id: recursion is desired, and there is one question. */
+    /** The query header after the id: recursion desired, one question. */
     private static final String RECURSIVE_QUERY = "\1\0\0\1\0\0\0\0\0\0";
 
     private static final int TYPE_A = 1;

@@ -33,9 +33,9 @@ import org.xbill.DNS.lookup.NoSuchRRSetException;
 import org.xbill.DNS.lookup.ServerFailedException;
 
 /**
- * Resolves names by the hosts file, then by the servers and the search list in {@code resolv.conf}. The JDK's resolver
- * has its own cache, and blocks a thread for as long as the C library does. This one asks the servers each time, for A
- * and AAAA records in parallel, and has a timeout. A change of {@code resolv.conf} applies to the next lookup.
+ * Resolves names using the hosts file, then the servers and search list of {@code resolv.conf}. The JDK's resolver has
+ * its own cache and no timeout. This resolver queries the servers every time, for A and AAAA records in parallel, with
+ * a timeout. A change of {@code resolv.conf} applies to the next lookup.
  */
 public final class DnsResolver implements NameResolver {
 
@@ -80,8 +80,8 @@ public final class DnsResolver implements NameResolver {
     }
 
     /**
-     * Looks a name up in the hosts file. Like the C library, it does not ask DNS for the other address family if the
-     * file has the name in one.
+     * Looks a name up in the hosts file. As in the C library, a match in one address family means that DNS is not
+     * queried for the other.
      */
     private Optional<Answer> fromHostsFile(String host) {
         List<IpAddress> addresses = hosts.addresses(host);

@@ -6,16 +6,19 @@ import io.weir.model.Endpoint;
 import io.weir.model.Listen;
 import java.io.IOException;
 
-/** Makes the data path send a check's connection to the VIP at its target, as it sends the clients' packets in direct server return. */
+/**
+ * Makes the data path deliver a check's connection to the VIP on the target, as it delivers client packets in direct
+ * server return.
+ */
 public interface DsrCheckRouter {
 
-    /** For checks without a data path. They ask the target's own address. */
+    /** For checks without a data path, which connect to the target's own address. */
     DsrCheckRouter NONE = (_, _, _, _) -> {};
 
     /**
-     * Applies to the next connection from this port to the target.
+     * Applies to the next connection from the given local port to the target.
      *
-     * @throws IOException if this host cannot ask that VIP
+     * @throws IOException if this host cannot check that VIP
      */
     void put(int ownPort, Endpoint target, Listen listen, DirectReturn directReturn) throws IOException;
 }

@@ -56,7 +56,7 @@ final class FailureClassifier {
             return failed;
         }
         try (DatagramSocket socket = new DatagramSocket()) {
-            return missingWay(socket, destination)
+            return routingError(socket, destination)
                     .<CheckResult>map(
                             error -> new CheckResult.Failed(CheckError.NETWORK_UNREACHABLE, failed.latency(), error))
                     .orElse(failed);
@@ -65,8 +65,11 @@ final class FailureClassifier {
         }
     }
 
-    /** Connecting a datagram socket looks the route up and sends nothing. */
-    private static Optional<String> missingWay(DatagramSocket socket, InetSocketAddress destination)
+    /**
+     * Returns the error if this host has no route or link. Connecting a datagram socket looks up the route without
+     * sending anything.
+     */
+    private static Optional<String> routingError(DatagramSocket socket, InetSocketAddress destination)
             throws SocketException {
         try {
             socket.connect(destination);

@@ -16,13 +16,13 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.function.Supplier;
 
 /**
- * Makes single health checks. Each runs on a virtual thread and over its own connection. It leaves this host like a
- * connection of any other program.
+ * Runs single health checks, each on a virtual thread with its own connection. The connection leaves this host like
+ * that of any other program.
  */
 public final class HealthChecks implements AutoCloseable {
 
-    /** For the second look at a target that has not answered at the VIP. */
-    private static final Duration SECOND_LOOK = Duration.ofMillis(250);
+    /** The timeout for trying a target's own address after it did not answer at the VIP. */
+    private static final Duration FALLBACK_TIMEOUT = Duration.ofMillis(250);
 
     private final Tls tls;
     private final DsrCheckRouter detours;
@@ -36,7 +36,7 @@ public final class HealthChecks implements AutoCloseable {
         this(DsrCheckRouter.NONE, Map::of);
     }
 
-    /** @param commands gives {@link io.weir.model.Settings#commands} as they are at present */
+    /** @param commands supplies the current {@link io.weir.model.Settings#commands} */
     public HealthChecks(DsrCheckRouter detours, Supplier<Map<String, List<String>>> commands) {
         this(Tls.ofThisHost(), detours, commands);
     }
@@ -52,7 +52,10 @@ public final class HealthChecks implements AutoCloseable {
         deadlines.setRemoveOnCancelPolicy(true);
     }
 
-    /** Starts a check on a virtual thread. The future never fails, and completes within the timeout of the check and {@link #SECOND_LOOK}. */
+    /**
+     * Starts a check on a virtual thread. The future never fails, and completes within the check's timeout plus {@link
+     * #FALLBACK_TIMEOUT}.
+     */
     public CompletableFuture<CheckResult> start(Probe probe) {
         CompletableFuture<CheckResult> answer = new CompletableFuture<>();
         Thread.ofVirtual().name("check " + probe.target()).start(() -> answer.complete(run(probe)));
@@ -81,18 +84,18 @@ public final class HealthChecks implements AutoCloseable {
         }
     }
 
-    /** Tells a target that lacks the VIP from one that is down. */
+    /** Distinguishes a target that lacks the VIP from one that is down. */
     private CheckResult explain(CheckResult result, Probe probe) {
         Optional<ClientPath.Detour> detour = probe.way().detour();
         return detour.isPresent()
                         && result instanceof CheckResult.Failed failed
-                        && tcp(probe.place(), SECOND_LOOK) instanceof CheckResult.Passed
+                        && tcp(probe.place(), FALLBACK_TIMEOUT) instanceof CheckResult.Passed
                 ? new CheckResult.Failed(
                         failed.error(), failed.latency(), detour.get().lack())
                 : result;
     }
 
-    /** The time that the first check takes to prepare TLS is not the target's. */
+    /** Initializes TLS before the deadline starts, so that the setup time does not count against the target. */
     private CheckConnection begin(Probe probe) {
         if (probe.hasTls()) {
             tls.context(probe.check().verifyTls());
@@ -110,7 +113,7 @@ public final class HealthChecks implements AutoCloseable {
         return run(new Probe(target, of(Type.HTTP, path, timeout, expectedCodes)));
     }
 
-    /** The same over TLS. Accepts any certificate. */
+    /** Like {@link #http}, but over TLS. Accepts any certificate. */
     public CheckResult https(Endpoint target, String path, Duration timeout, List<Integer> expectedCodes) {
         return run(new Probe(target, of(Type.HTTPS, path, timeout, expectedCodes)));
     }

@@ -26,10 +26,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks targets periodically, and reports when one becomes healthy or unhealthy. A failed target is reported after
- * {@code interval × unhealthy-threshold + timeout} at the latest, where an interval counts as many times as it takes
- * to cover the timeout. One thread starts the checks; each check runs on its
- * own virtual thread. Checks of the same target never overlap.
+ * Checks targets periodically, and reports when one becomes healthy or unhealthy. A failed target is reported after at
+ * most {@code interval × unhealthy-threshold + timeout}. If the timeout exceeds the interval, round it up to a multiple
+ * of the interval and use that as the interval. One thread starts the checks, and each check runs on its own virtual
+ * thread. Checks of the same target never overlap.
  */
 public final class HealthProber implements AutoCloseable {
 
@@ -39,8 +39,8 @@ public final class HealthProber implements AutoCloseable {
     public interface Sink {
 
         /**
-         * Called for every check that ended, also if it could not be made. If the result changes the status,
-         * {@link #changed} follows.
+         * Called after every check, even one that could not run. If the result changes the status, {@link #changed}
+         * follows.
          */
         void result(ProxyTarget target, CheckResult result);
 
@@ -58,7 +58,7 @@ public final class HealthProber implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HealthProber.class);
     private static final long WARNING_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
-    /** A check holds a descriptor and a thread's stack. More checks than this wait, in their order. */
+    /** Each running check needs a descriptor and a thread stack. Checks beyond this limit wait in a queue. */
     static final int MAX_RUNNING = Math.clamp(Heap.LIMIT / (64 << 10), 1, 4096);
 
     private final Sink sink;
@@ -67,21 +67,21 @@ public final class HealthProber implements AutoCloseable {
     private final ScheduleRunner<ProxyTarget> runner;
     private final Map<ProxyTarget, WatchedTarget> watched = new HashMap<>();
 
-    /** What is known of targets that may come back. */
+    /** The state of targets that are not checked now but may return. */
     private final Map<ProxyTarget, WatchedTarget> paused = new HashMap<>();
 
     private final Deque<Runnable> waiting = new ArrayDeque<>();
     private int running;
     private OptionalLong lastWarning = OptionalLong.empty();
 
-    /** @param checks the caller closes them, after this prober */
+    /** @param checks runs the checks; the caller must close it after this prober */
     public HealthProber(Sink sink, HealthChecks checks) {
         this(sink, checks::start, System::nanoTime, new Random());
     }
 
     /**
      * @param checker starts a check; its future never fails
-     * @param clock in nanoseconds
+     * @param clock the time in nanoseconds
      */
     HealthProber(
             Sink sink,
@@ -101,8 +101,8 @@ public final class HealthProber implements AutoCloseable {
         private Optional<CheckResult> last = Optional.empty();
         private CompletableFuture<CheckResult> running = new CompletableFuture<>();
 
-        /** Whether the running check began before a new result was asked for. */
-        private boolean isOvertaken;
+        /** Whether the running check began before a fresh result was requested. */
+        private boolean isOutdated;
 
         WatchedTarget(Probe probe, Status known) {
             this.probe = probe;
@@ -135,7 +135,7 @@ public final class HealthProber implements AutoCloseable {
 
     /**
      * @param remembered targets that are not checked now, but keep their status until they are checked again
-     * @param known the status that a target has from earlier checks, as before a restart; the thresholds apply to it
+     * @param known a target's status from earlier checks, for example before a restart; the thresholds apply to it
      */
     public void setTargets(
             Map<ProxyTarget, Probe> probes, Set<ProxyTarget> remembered, Function<ProxyTarget, Status> known) {
@@ -183,14 +183,14 @@ public final class HealthProber implements AutoCloseable {
     }
 
     /**
-     * Resets the status of these targets to UNKNOWN and checks them at once. The result decides and is reported like the first one.
+     * Resets these targets to UNKNOWN and checks them at once. The next result sets the status, as a first result does.
      */
     public void checkAnew(Set<ProxyTarget> targets) {
         runner.locked(() -> targets.forEach(target -> Optional.ofNullable(watched.get(target))
                 .ifPresent(entry -> {
                     entry.track = HealthTrack.of(entry.probe.check());
                     entry.reported = Status.UNKNOWN;
-                    entry.isOvertaken = true;
+                    entry.isOutdated = true;
                     reportChange(target, entry);
                     runner.beginNow(target);
                 })));
@@ -237,7 +237,7 @@ public final class HealthProber implements AutoCloseable {
 
     private void check(ProxyTarget target, WatchedTarget entry, CompletableFuture<CheckResult> answer) {
         Probe probe = entry.probe;
-        entry.isOvertaken = false;
+        entry.isOutdated = false;
         checker.apply(probe).thenAccept(result -> {
             runner.locked(() -> {
                 running--;
@@ -253,7 +253,7 @@ public final class HealthProber implements AutoCloseable {
             return;
         }
         runner.done(target);
-        if (!entry.probe.equals(probe) || entry.isOvertaken && result instanceof CheckResult.Passed) {
+        if (!entry.probe.equals(probe) || entry.isOutdated && result instanceof CheckResult.Passed) {
             runner.beginNow(target); // the result is out of date
         } else {
             entry.last = Optional.of(result);
@@ -301,7 +301,7 @@ public final class HealthProber implements AutoCloseable {
         }
     }
 
-    /** Starts no more checks and reports nothing any more. */
+    /** Stops starting checks and reporting results. */
     @Override
     public void close() {
         runner.close();

@@ -17,25 +17,26 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The hosts file, read as the C library reads it (hosts(5)): a line has an address, a name and aliases; {@code #} begins
- * a comment. Names are found in any case, with the addresses of all their lines. A change applies to the next lookup.
+ * The hosts file, parsed as the C library does (hosts(5)): a line has an address, a name and aliases, and {@code #}
+ * begins a comment. Names are case-insensitive, and get the addresses of all their lines. A change applies to the next
+ * lookup.
  */
 final class HostsFile {
 
-    /** A file that changed a moment ago may change again without another time or size. */
+    /** A file that has just changed can change again without a new timestamp or size, so it is not cached yet. */
     private static final Duration UNSETTLED = Duration.ofSeconds(2);
 
     private final Path file;
     private Optional<Version> read = Optional.empty();
 
-    /** Only names that were asked for: files that block advertisements have hundreds of thousands. */
+    /** Caches only the names that were looked up, because ad-blocking hosts files have hundreds of thousands. */
     private final Map<String, List<IpAddress>> names = new HashMap<>();
 
     HostsFile(Path file) {
         this.file = file;
     }
 
-    /** Tells contents of the file apart. A replaced file has another key. */
+    /** Identifies one content of the file. A replaced file has a different file key. */
     record Version(Instant modified, long bytes, String key) {}
 
     /** The addresses of a name; empty if the file does not have it. */
@@ -68,7 +69,7 @@ final class HostsFile {
                     .flatMap(line -> address(line, name).stream())
                     .toList();
         } catch (IOException | UncheckedIOException unreadable) {
-            return List.of(); // like a host without the file
+            return List.of(); // treat it like a missing file
         }
     }
 

@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * {@code :type :http} and {@code :https}. Sends one request over its own connection. Redirects are not followed. It reads a short part of the body, because
- * the server would see a reset if the connection were closed while it still sends.
+ * {@code :type :http} and {@code :https}. Sends one request on a new connection and does not follow redirects. It
+ * briefly reads the body, because closing while the server is still sending would cause a reset.
  */
 record HttpCheck() implements Check {
 
@@ -46,7 +46,7 @@ record HttpCheck() implements Check {
         return result;
     }
 
-    /** A configured header replaces the usual one of its name. */
+    /** Builds the request. A configured header replaces the default header of the same name. */
     private static String request(Probe probe) {
         CheckOptions options = probe.check().options();
         Map<String, String> headers = new LinkedHashMap<>();

@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads the header of an HTTP/1 answer and gives its status and its body (RFC 9112, sections 3 and 4). */
+/** Parses the header of an HTTP/1 response, and provides its status and body (RFC 9112, sections 3 and 4). */
 final class HttpHead {
 
     static final int MAX_BYTES = 16_384;
@@ -24,7 +24,7 @@ final class HttpHead {
     private int length;
     private int status;
 
-    /** Where the header of the final answer begins, and where its body does. */
+    /** The offset of the final response's header. */
     private int start;
 
     private int bodyStart;
@@ -34,12 +34,12 @@ final class HttpHead {
     }
 
     /**
-     * Reads up to the empty line that ends the header of the final answer. Interim answers (RFC 9110, section 15.2) are
-     * skipped.
+     * Reads up to the empty line that ends the header of the final response. Interim responses (RFC 9110, section 15.2)
+     * are skipped.
      *
-     * @param in read in blocks, so that part of the body may be consumed
+     * @param in the stream, which is read in blocks, so part of the body may be consumed
      * @throws EOFException if the stream ends early
-     * @throws MalformedException if the answer is not HTTP/1, or its header is longer than {@link #MAX_BYTES}
+     * @throws MalformedException if the response is not HTTP/1, or its header is longer than {@link #MAX_BYTES}
      */
     static HttpHead read(InputStream in) throws IOException {
         HttpHead head = new HttpHead(in);
@@ -55,7 +55,7 @@ final class HttpHead {
         return status;
     }
 
-    /** The body, without the framing of chunks. */
+    /** The body, with any chunked encoding removed. */
     InputStream body() {
         InputStream body = new SequenceInputStream(new ByteArrayInputStream(bytes, bodyStart, length - bodyStart), in);
         return CHUNKED.matcher(new String(bytes, start, bodyStart - start, StandardCharsets.ISO_8859_1))
@@ -64,7 +64,7 @@ final class HttpHead {
                 : body;
     }
 
-    /** RFC 9112, section 7.1. */
+    /** Decodes chunked transfer encoding (RFC 9112, section 7.1). */
     private static final class Chunks extends FilterInputStream {
         private static final Pattern SIZE = Pattern.compile("\\s*(\\p{XDigit}{1,7})[^\\n]*\\n");
 

@@ -9,7 +9,10 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** {@code :type :mysql}, for MySQL and MariaDB. It always goes through the login, because a server blocks a host whose connections break off before that (max_connect_errors). Without a {@code :user}, a server that denies access works. */
+/**
+ * {@code :type :mysql}, for MySQL and MariaDB. The check always attempts a login, because the server blocks a host
+ * whose connections abort earlier (max_connect_errors). Without a {@code :user}, "access denied" passes.
+ */
 record MysqlCheck() implements Check {
     static final String DEFAULT_USER = "weir";
 

@@ -13,7 +13,7 @@ public interface NameResolver {
     CompletableFuture<Answer> resolve(String host);
 
     /**
-     * Changes when names should be looked up again before their next refresh, because a file of this host has changed.
+     * A value that changes when the hosts file changes, so that names can be resolved again before their next refresh.
      * Never blocks for long.
      */
     default Object localVersion() {
@@ -23,7 +23,8 @@ public interface NameResolver {
     /**
      * The results for both address families.
      *
-     * @param isWhole whether it has all addresses for certain. A DNS server may name only a part of them each time
+     * @param isWhole whether the answer is known to be complete. A DNS server may return only a subset of the
+     *     addresses.
      */
     record Answer(Result v4, Result v6, boolean isWhole) {
 
@@ -52,9 +53,9 @@ public interface NameResolver {
     }
 
     /**
-     * The result for the addresses that a source has for a name.
+     * Splits the addresses of a name into usable and refused ones.
      *
-     * @param none the reason if none of them can be used
+     * @param none the reason to report if no address is usable
      */
     static Result of(List<IpAddress> addresses, String none) {
         List<IpAddress> good = addresses.stream()
@@ -84,8 +85,8 @@ public interface NameResolver {
     sealed interface Result {
 
         /**
-         * @param addresses at least one
-         * @param refused addresses that cannot be used, each with the reason
+         * @param addresses the usable addresses; at least one
+         * @param refused the unusable addresses, each with the reason
          */
         record Found(List<IpAddress> addresses, List<String> refused) implements Result {
             public Found {
@@ -109,7 +110,7 @@ public interface NameResolver {
             }
         }
 
-        /** No server could be asked. */
+        /** No DNS server gave an answer. */
         record Failed(String why) implements Result {}
     }
 }

@@ -8,13 +8,13 @@ import java.util.Optional;
 /**
  * The state of a host name.
  *
- * @param addresses those in use, sorted: of the last successful lookup, which an earlier process may have made, and
- *     those that only this lookup lacked
- * @param lastSuccess of this process
- * @param consecutiveFailures since the last success
+ * @param addresses the addresses in use, sorted: those of the last successful lookup (possibly by an earlier process),
+ *     plus those that were missing only from that lookup
+ * @param lastSuccess the time of this process's last successful lookup
+ * @param consecutiveFailures failed lookups since the last success
  * @param lastError why the last lookup failed; empty if it succeeded
- * @param refused addresses of the last answer that cannot be used as targets, each with the reason
- * @param former addresses of earlier lookups that may come back
+ * @param refused unusable addresses in the last answer, each with the reason
+ * @param former addresses from earlier lookups that may return
  */
 public record NameStatus(
         String host,

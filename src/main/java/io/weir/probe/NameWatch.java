@@ -42,7 +42,7 @@ public final class NameWatch implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(NameWatch.class);
 
-    /** Each refresh is moved by up to 5 % of the interval, so that 90 to 110 % of it lie between two refreshes. */
+    /** Each refresh is shifted by up to 5 % of the interval, so two refreshes are 90 to 110 % of the interval apart. */
     private static final double JITTER = 0.05;
 
     private final Sink sink;
@@ -57,7 +57,7 @@ public final class NameWatch implements AutoCloseable {
     private boolean unsaved;
     private AddressRoom room = AddressRoom.UNLIMITED;
 
-    /** What the addresses of all names take of {@link #room}, in bytes. */
+    /** The bytes of {@link #room} that the addresses of all names use. */
     private long need;
 
     /** @param file the cache file for the last addresses, if there is one */
@@ -101,7 +101,7 @@ public final class NameWatch implements AutoCloseable {
         return this;
     }
 
-    /** Limits the addresses. An answer with more than there is room for counts as a failed lookup. */
+    /** Sets the memory limit for addresses. An answer that exceeds it counts as a failed lookup. */
     public void setRoom(AddressRoom other) {
         runner.locked(() -> {
             room = other;
@@ -111,7 +111,7 @@ public final class NameWatch implements AutoCloseable {
         });
     }
 
-    /** Former addresses have no checks or metrics, and take less than a quarter. */
+    /** Former addresses have no checks or metrics, so they need less than a quarter of the memory. */
     private long need(NameStatus name) {
         return room.need(name.host(), name.addresses().size() + name.former().size() / 4);
     }
@@ -134,25 +134,25 @@ public final class NameWatch implements AutoCloseable {
     }
 
     /**
-     * Sets the names that are not looked up periodically, but whose addresses belong in the cache file.
+     * Sets the names that are not refreshed periodically, but whose addresses belong in the cache file.
      *
-     * @param names their present addresses; a name without any keeps those of the file
+     * @param names the current addresses by name; a name without addresses keeps those from the file
      */
     public void keep(Map<String, List<IpAddress>> names) {
         Map<String, List<IpAddress>> known = new HashMap<>(names);
         known.replaceAll((host, addresses) -> addresses.isEmpty() ? stored.getOrDefault(host, List.of()) : addresses);
         runner.locked(() -> {
-            boolean isNews = names.entrySet().stream()
+            boolean hasChanged = names.entrySet().stream()
                     .anyMatch(name ->
                             !name.getValue().isEmpty() && !name.getValue().equals(kept.get(name.getKey())));
             kept = known;
-            if (isNews && !runner.isClosed()) {
+            if (hasChanged && !runner.isClosed()) {
                 save();
             }
         });
     }
 
-    /** The last addresses of a name of {@link #keep}; none for other names. */
+    /** The last addresses of a name that was passed to {@link #keep}; empty for other names. */
     public List<IpAddress> kept(String host) {
         return runner.locked(() -> kept.getOrDefault(host, List.of()));
     }
@@ -238,8 +238,8 @@ public final class NameWatch implements AutoCloseable {
     }
 
     /**
-     * The new status after an answer. If the lookup of one address family failed, the addresses of this family stay,
-     * also if the other family has new ones.
+     * Computes the new status from an answer. If the lookup failed for one address family, that family keeps its
+     * addresses, even if the other has new ones.
      */
     private NameStatus after(WatchedName entry, Answer answer) {
         NameStatus before = entry.status;
@@ -349,7 +349,7 @@ public final class NameWatch implements AutoCloseable {
         return Optional.of(names);
     }
 
-    /** Starts no more lookups and reports nothing any more. Waits until the last addresses are saved. */
+    /** Stops starting lookups and reporting results. Waits until the last addresses are saved. */
     @Override
     public void close() {
         runner.close();

@@ -10,28 +10,28 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The addresses that a name had in its last answers, for one address family. Some DNS servers name only a part of the
- * addresses each time. So an address stays in use until two answers in a row lack it, and is remembered after that. An
- * answer without any address in use is no part but a replacement, and applies at once.
+ * The recent addresses of a name in one address family. Some DNS servers return only a subset in each answer. So an
+ * address stays in use until it is missing from two consecutive answers, and is remembered after that. An answer that
+ * contains no address in use replaces all of them at once.
  *
- * @param missed how many answers in a row have lacked each address
+ * @param missed for each address, the number of consecutive answers that lacked it
  * @param used the addresses in use, sorted
  */
 record NamedAddresses(SortedMap<IpAddress, Integer> missed, List<IpAddress> used) {
 
     static final NamedAddresses NONE = new NamedAddresses(new TreeMap<>(), List.of());
 
-    /** After as many answers without it, an address is forgotten. */
+    /** An address is forgotten when it has been missing from more than this many answers. */
     static final int MEMORY = 10;
 
     private static final int MOST_REMEMBERED = 4 * DnsCacheFile.MAX_ADDRESSES;
 
-    /** As if an answer had these addresses. */
+    /** The state after one complete answer with these addresses. */
     static NamedAddresses of(Collection<IpAddress> addresses) {
         return NONE.after(addresses, true);
     }
 
-    /** @param isWhole whether the answer has all addresses for certain */
+    /** @param isWhole whether the answer is known to be complete */
     NamedAddresses after(Collection<IpAddress> answer, boolean isWhole) {
         Set<IpAddress> named = new HashSet<>(answer);
         boolean isPart = !isWhole && used.stream().anyMatch(named::contains);

@@ -8,7 +8,10 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** {@code :type :postgres}, by version 3.0 of its protocol. A server works if it asks for a password or rejects the user, but not while it starts, stops or has no free connection. */
+/**
+ * {@code :type :postgres}, using protocol version 3.0. A server passes if it asks for a password or rejects the user.
+ * It fails while it is starting, stopping or out of connections.
+ */
 record PostgresCheck() implements Check {
     private static final int VERSION = 3 << 16;
 

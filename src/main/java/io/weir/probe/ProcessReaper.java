@@ -15,9 +15,10 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
- * Kills the processes that programs leave behind. Each program leads a session, which its children stay in even if they make a process
- * group of their own, as timeout(1) does. Daemons leave the session too, and are found by an inherited environment variable. They are killed
- * only if the program did not end by itself, because sendmail and ssh start them on purpose.
+ * Kills the processes that check programs leave behind. Each program runs in its own session, which its children stay
+ * in even if they create a process group, as timeout(1) does. Daemons leave the session, and are found by an inherited
+ * environment variable. Daemons are killed only if the program did not exit by itself, because sendmail and ssh start
+ * them on purpose.
  */
 public final class ProcessReaper implements AutoCloseable {
 
@@ -32,7 +33,7 @@ public final class ProcessReaper implements AutoCloseable {
     private final Set<String> endedMarkers = new HashSet<>();
     private volatile boolean closed;
 
-    /** @param marker an entry of the program's environment, as {@code NAME=value}, that no other run has */
+    /** @param marker an environment entry ({@code NAME=value}) that is unique to this run */
     void started(long pid, String marker) {
         synchronized (this) {
             running.put(pid, marker);
@@ -63,7 +64,7 @@ public final class ProcessReaper implements AutoCloseable {
         return closed;
     }
 
-    /** Kills the running programs too, before it returns. */
+    /** Kills all programs, including running ones, before it returns. */
     @Override
     public void close() {
         synchronized (this) {
@@ -85,7 +86,7 @@ public final class ProcessReaper implements AutoCloseable {
             endedMarkers.clear();
         }
         Set<Long> seen = new HashSet<>();
-        // A process can fork between the listing and its death, so the scan is repeated until it kills nothing.
+        // A process can fork between being listed and being killed, so the scan repeats until it kills nothing.
         for (boolean again = !sessions.isEmpty(); again; ) {
             again = false;
             for (long pid : pids()) {

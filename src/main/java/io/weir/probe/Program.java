@@ -27,8 +27,10 @@ public final class Program {
     private Program() {}
 
     /**
-     * @param exitCode empty if it was killed at its timeout
-     * @param output the beginning of its first line
+     * The result of a run.
+     *
+     * @param exitCode the exit code; empty if the program was killed at its timeout
+     * @param output the start of its first output line
      */
     public record Outcome(OptionalInt exitCode, String output) {
         public boolean isSuccess() {
@@ -41,7 +43,7 @@ public final class Program {
         }
     }
 
-    /** The variables that name a target. More may be added to the map. */
+    /** The environment variables that describe a target, in a mutable map. */
     public static Map<String, String> environment(String proxy, Endpoint target) {
         return new HashMap<>(Map.of(
                 "WEIR_PROXY",
@@ -88,7 +90,7 @@ public final class Program {
         }
     }
 
-    /** The rest is read too, or a program with much to say would never end. */
+    /** Captures the first line and discards the rest, so that the program never blocks on a full pipe. */
     private static void read(InputStream in, CompletableFuture<String> first) {
         try (in) {
             StringBuilder line = new StringBuilder();

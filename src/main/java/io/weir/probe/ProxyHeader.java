@@ -8,7 +8,10 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** The header of the PROXY protocol for a health check. It names the check's own connection, which every server accepts. */
+/**
+ * The PROXY protocol header of a health check. It carries the addresses of the check's own connection, which every
+ * server accepts.
+ */
 final class ProxyHeader {
 
     private static final byte[] SIGNATURE = "\r\n\r\n\0\r\nQUIT\n".getBytes(StandardCharsets.US_ASCII);

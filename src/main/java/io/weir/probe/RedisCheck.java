@@ -9,7 +9,9 @@ import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/** {@code :type :redis}: PING, and then ROLE. A server that asks for a password works, but does not report its role. */
+/**
+ * {@code :type :redis}: PING, and then ROLE. A server that requires a password passes, unless its role must be checked.
+ */
 record RedisCheck() implements Check {
     /** The first word of a line, or of the first element of an array. Backtracking would take quadratic time for an unfinished line. */
     private static final Pattern ANSWER =

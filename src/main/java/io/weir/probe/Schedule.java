@@ -10,13 +10,13 @@ import java.util.PriorityQueue;
 import java.util.random.RandomGenerator;
 
 /**
- * Computes when periodic tasks are due. A task is due at {@code start + phase + k × interval}, however long it takes,
- * so its times do not drift. The phases are spread evenly over the interval from a random start, so that neither the
- * tasks nor the nodes of a cluster run at the same time. Jitter can move each time by a random part of the interval.
- * New tasks have their first run at once, in their order, because a new target or name should be known soon. A task is not due
- * while it is running, and missed times are not made up for.
+ * Computes when periodic tasks are due. A task is due at {@code start + phase + k × interval}, however long it runs, so
+ * its times do not drift. The phases are spread evenly over the interval from a random start, so that neither tasks nor
+ * cluster nodes run in lockstep. Jitter can shift each time by a random fraction of the interval. New tasks first run
+ * at once, in order, so that a new target or name gets a result soon. A running task is not due, and missed runs are
+ * skipped.
  *
- * <p>For one thread. Times are nanoseconds of any clock that does not jump.
+ * <p>Not thread-safe. Times are nanoseconds of a monotonic clock.
  */
 final class Schedule<K> {
 
@@ -103,7 +103,7 @@ final class Schedule<K> {
         return due;
     }
 
-    /** Moves a task to its next time that lies after now, even with the largest jitter. */
+    /** Advances a task to its next run time that is still in the future with the largest jitter. */
     private void advance(Entry<K> entry, long now) {
         double most = jitter * entry.interval;
         long missed = Math.max(0, Math.floorDiv(now + (long) most - entry.regular, entry.interval) + 1);

@@ -10,9 +10,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Runs a schedule: its thread starts each task when it is due. The owner also keeps its own state under the lock of
- * this class. Without {@link #start} there is no thread, and a test calls {@link #runOnce} after it has moved the
- * clock.
+ * Runs a schedule on a thread that starts each task when it is due. The owner also guards its own state with this
+ * class's lock. Tests skip {@link #start}, and call {@link #runOnce} after advancing the clock.
  */
 final class ScheduleRunner<K> implements AutoCloseable {
 
@@ -25,9 +24,10 @@ final class ScheduleRunner<K> implements AutoCloseable {
     private boolean closed;
 
     /**
-     * @param name of the thread
-     * @param clock in nanoseconds
-     * @param begin starts a task; called under the lock; must not block, and must lead to a call of {@link #done}
+     * @param name the thread's name
+     * @param clock the time in nanoseconds
+     * @param begin starts a task. It is called under the lock, must not block, and must lead to a call of {@link
+     *     #done}.
      */
     ScheduleRunner(String name, Schedule<K> schedule, LongSupplier clock, Consumer<K> begin) {
         this.name = name;

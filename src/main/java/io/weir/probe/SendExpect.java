@@ -16,8 +16,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * The engine of all checks that talk to their target: it sends, and reads until the answer contains what is expected. Bytes are
- * characters of ISO 8859-1 here, so that one kind of pattern serves text and binary protocols.
+ * The dialogue of a check with its target: sends bytes, and reads until the response matches a pattern. Bytes are
+ * represented as ISO 8859-1 characters, so that regular expressions work for text and binary protocols alike.
  */
 final class SendExpect {
     private static final int MAX_BYTES = 65_536;
@@ -32,7 +32,7 @@ final class SendExpect {
         int receive(byte[] buffer) throws IOException;
     }
 
-    /** The target has answered, but not as it should. */
+    /** The target sent an unexpected response. */
     static final class UnexpectedException extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -58,7 +58,7 @@ final class SendExpect {
         return this;
     }
 
-    /** Reads until the pattern is found. What follows it is left for the next call. */
+    /** Reads until the pattern matches. Bytes after the match are kept for the next call. */
     MatchResult expect(Pattern pattern) throws IOException {
         byte[] part = new byte[4096];
         while (true) {
@@ -97,7 +97,10 @@ final class SendExpect {
         return new UnexpectedException("an unexpected answer: \"" + printable(received) + "\"");
     }
 
-    /** An operator's pattern may take very long or recurse very deeply on some answers, so the search ends with the check. */
+    /**
+     * Searches for the pattern, but stops at the check's deadline: a configured pattern can be very slow or overflow
+     * the stack.
+     */
     private Optional<MatchResult> find(Pattern pattern) throws UnexpectedException {
         try {
             Matcher matcher = pattern.matcher(new Watched(received.toString(), isOver));
@@ -132,13 +135,13 @@ final class SendExpect {
         }
     }
 
-    /** The beginning of what a target has said, fit for a log and a terminal. */
+    /** The start of a target's response, made safe for logs and terminals. */
     static String printable(CharSequence bytes) {
         String line = bytes.toString().strip().lines().findFirst().orElse("").replaceAll("[^\\x20-\\x7e]", ".");
         return line.length() > QUOTED ? line.substring(0, QUOTED) + "…" : line;
     }
 
-    /** A number as so many bytes, the highest first. */
+    /** Encodes a number in the given number of bytes, most significant first. */
     static String bigEndian(int number, int bytes) {
         return new StringBuilder(littleEndian(number, bytes)).reverse().toString();
     }

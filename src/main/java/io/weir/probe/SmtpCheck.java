@@ -16,9 +16,10 @@ record SmtpCheck() implements Check {
         require("250", dialogue.send("EHLO " + probe.check().host().orElse("localhost") + "\r\n"));
         CheckResult result = connection.passed("SMTP 250");
         try {
-            dialogue.send("QUIT\r\n").expect(LAST_LINE); // a server logs a client that leaves without waiting
+            dialogue.send("QUIT\r\n")
+                    .expect(LAST_LINE); // servers log clients that disconnect without waiting for the reply
         } catch (IOException closed) {
-            // the verdict stands
+            // the check has already passed
         }
         return result;
     }

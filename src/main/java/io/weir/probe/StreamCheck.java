@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.net.Socket;
 import java.util.List;
 
-/** {@code :type :tcp} and {@code :tls}: connects, and goes through the configured steps. */
+/** {@code :type :tcp} and {@code :tls}: connects, and runs the configured steps. */
 record StreamCheck() implements Check {
 
     /** How long a check that has sent a PROXY header waits for the greeting of MySQL. */

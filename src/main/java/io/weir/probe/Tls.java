@@ -34,7 +34,7 @@ final class Tls {
         this.verifying = verifying;
     }
 
-    /** Reads nothing yet: that takes a tenth of a second, and most nodes have no check with TLS. */
+    /** Loads the trust store lazily, because that takes 100 ms and most nodes have no TLS check. */
     static Tls ofThisHost() {
         return new Tls(() -> {
             try {
@@ -45,7 +45,7 @@ final class Tls {
         });
     }
 
-    /** The context for a check. The first call makes it. */
+    /** The context for a check, created on first use. */
     synchronized SSLContext context(boolean verify) {
         if (verify) {
             return verifying.get();
@@ -82,7 +82,7 @@ final class Tls {
         return secured;
     }
 
-    /** A name with an underscore is not sent: DNS allows it, RFC 6066 does not. A name does not end in a digit alone. */
+    /** Sends no SNI for IP addresses, or for names with an underscore, which DNS allows but RFC 6066 does not. */
     private static List<SNIServerName> serverNames(String peer) {
         boolean isName = !peer.contains(":") && !peer.matches("(.*\\.)?[0-9]+");
         return isName && peer.indexOf('_') < 0 ? List.of(new SNIHostName(peer)) : List.of();

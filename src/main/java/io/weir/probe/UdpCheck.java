@@ -6,7 +6,10 @@ import java.io.IOException;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** {@code :type :udp}. If nothing is expected, silence passes too: only an ICMP error shows that no server listens. */
+/**
+ * {@code :type :udp}. Without an expected response, silence passes, because only an ICMP error shows that no server is
+ * listening.
+ */
 record UdpCheck() implements Check {
     private static final Pattern ANYTHING = Pattern.compile("(?s).");
 
@@ -18,7 +21,7 @@ record UdpCheck() implements Check {
                 .limit(1)
                 .flatMap(step -> step.send().stream())
                 .allMatch(first -> first.bytes().length == 0)) {
-            dialogue.send("\n"); // a connected socket of Java sends no empty datagram
+            dialogue.send("\n"); // a connected Java socket cannot send an empty datagram
         }
         dialogue.run(steps);
         if (steps.stream().anyMatch(step -> step.expect().isPresent())) {

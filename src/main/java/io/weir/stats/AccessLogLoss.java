@@ -3,11 +3,11 @@ package io.weir.stats;
 import java.util.Optional;
 
 /**
- * What the access log has lost.
+ * The lines that the access log has lost.
  *
- * @param lines lost since the process started, also under earlier settings of the log
+ * @param lines the lines lost since the process started, including under earlier log settings
  * @param reason why lines are being lost now, with the file's path and what to do. Present while the file cannot be
- *     written, and for a minute after a line found no room to wait
+ *     written, and for a minute after the buffer overflowed.
  */
 public record AccessLogLoss(long lines, Optional<String> reason) {
 

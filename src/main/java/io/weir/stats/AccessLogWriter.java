@@ -22,9 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the access log, on a thread of its own: one line for each connection that ended. If writing fails, the lines
- * wait and are tried again. At most {@code :buffer-size} lines wait; others are lost and counted. The log reports the
- * first failure and the recovery.
+ * Writes the access log on its own thread, one line for each ended connection. If a write fails, the lines are buffered
+ * and retried. Lines beyond {@code :buffer-size} are dropped and counted. The first failure and the recovery are
+ * logged.
  */
 final class AccessLogWriter implements AutoCloseable {
 
@@ -33,7 +33,7 @@ final class AccessLogWriter implements AutoCloseable {
     private static final int MEGABYTE = 1 << 20;
     private static final int BATCH_LINES = 256;
 
-    /** A waiting line takes up to 400 bytes, and all of them a sixteenth of the heap. */
+    /** A buffered line takes up to 400 bytes, and the buffer may use a sixteenth of the heap. */
     static final int MAX_WAITING = (int) Math.min(Integer.MAX_VALUE, Heap.LIMIT / 16 / 400);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
@@ -47,7 +47,7 @@ final class AccessLogWriter implements AutoCloseable {
     private final Function<Sourced<Closed>, String> format;
     private final Subscription<FailureLog.Entry> failedOnes;
     private final Function<FailureLog.Entry, String> failedFormat;
-    private final Duration patience;
+    private final Duration pollInterval;
     private final Thread thread;
     private final CountDownLatch stop = new CountDownLatch(1);
     private List<String> pending = List.of();
@@ -62,9 +62,9 @@ final class AccessLogWriter implements AutoCloseable {
     /**
      * Counters of the access log.
      *
-     * @param written lines
-     * @param lost lines
-     * @param failures failed attempts to write
+     * @param written lines written
+     * @param lost lines lost
+     * @param failures failed write attempts
      */
     public record Counts(long written, long lost, long failures) {}
 
@@ -89,20 +89,20 @@ final class AccessLogWriter implements AutoCloseable {
         return writer;
     }
 
-    /** @param patience the longest wait for events before the file is checked again */
+    /** @param pollInterval the longest wait for events before the file is checked again */
     AccessLogWriter(
             Subscription<Sourced<Closed>> subscription,
             RotatingFile file,
             Function<Sourced<Closed>, String> format,
             Subscription<FailureLog.Entry> failedOnes,
             Function<FailureLog.Entry, String> failedFormat,
-            Duration patience) {
+            Duration pollInterval) {
         this.failedOnes = failedOnes;
         this.failedFormat = failedFormat;
         this.subscription = subscription;
         this.file = file;
         this.format = format;
-        this.patience = patience;
+        this.pollInterval = pollInterval;
         this.thread = Thread.ofPlatform().daemon().name("weir-access-log").unstarted(this::write);
     }
 
@@ -110,7 +110,7 @@ final class AccessLogWriter implements AutoCloseable {
         return new Counts(written, subscription.lost() + failedOnes.lost() + abandoned, failures);
     }
 
-    /** @param nowNanos by the monotonic clock */
+    /** @param nowNanos the current time of the monotonic clock */
     AccessLogLoss loss(long nowNanos) {
         Optional<String> overflow = lostRecently(nowNanos)
                 ? Optional.of("connections end faster than their lines are written: use a faster disk, or raise"
@@ -119,7 +119,7 @@ final class AccessLogWriter implements AutoCloseable {
         return new AccessLogLoss(counts().lost(), failure.or(() -> overflow).map(why -> file.path() + ": " + why));
     }
 
-    /** The writer calls this to date losses, and so do readers, because a disk that hangs blocks the writer. */
+    /** Timestamps new losses. Readers call this as well as the writer, because a hanging disk blocks the writer. */
     private synchronized boolean lostRecently(long nowNanos) {
         long lost = subscription.lost();
         if (lost != lostBefore) {
@@ -129,7 +129,7 @@ final class AccessLogWriter implements AutoCloseable {
         return lost > 0 && nowNanos - lastLossNanos < LOSS_REPORTED.toNanos();
     }
 
-    /** Ends the report of the losses so far, which a failure of the file has caused. */
+    /** Stops reporting the losses that a file error caused, once the file has recovered. */
     private synchronized void forgetLosses() {
         lostBefore = subscription.lost();
         lastLossNanos = System.nanoTime() - LOSS_REPORTED.toNanos();
@@ -152,7 +152,7 @@ final class AccessLogWriter implements AutoCloseable {
         }
     }
 
-    /** Says at the start, and not with the first line, that nothing can be written. */
+    /** Opens the file at the start, so that an error is reported before the first line is due. */
     private void open() {
         try {
             file.open();
@@ -167,12 +167,12 @@ final class AccessLogWriter implements AutoCloseable {
             pending = take(BATCH_LINES);
         }
         if (pending.isEmpty()) {
-            pending = subscription.next(patience).map(format).stream().toList();
+            pending = subscription.next(pollInterval).map(format).stream().toList();
         }
         flush();
     }
 
-    /** The lines that wait, at most so many. */
+    /** Takes up to {@code limit} buffered lines. */
     private List<String> take(int limit) {
         List<String> lines = new ArrayList<>(
                 failedOnes.take(limit / 2).stream().map(failedFormat).toList());

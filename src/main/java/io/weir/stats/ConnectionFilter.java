@@ -9,8 +9,8 @@ import java.util.Optional;
 /**
  * Selects connections that match all given criteria.
  *
- * @param target with its port, or without for all ports of the address
- * @param client the network of the client
+ * @param target the target; without a port it matches all ports of the address
+ * @param client the client's prefix
  */
 public record ConnectionFilter(
         Optional<String> proxy,
@@ -32,7 +32,7 @@ public record ConnectionFilter(
                         || entry.target().isPresent() && isAt(entry.target().get(), flow));
     }
 
-    /** Whether the wanted target is the one found. Without a port, it is all at its address. */
+    /** Whether the connection's target matches the filter's. A filter without a port matches all ports. */
     private boolean isAt(Endpoint found, Flow flow) {
         Endpoint wanted = target.orElseThrow();
         return wanted.hasPort()

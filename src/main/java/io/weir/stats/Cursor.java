@@ -6,8 +6,8 @@ import io.weir.model.Protocol;
 import java.util.Locale;
 
 /**
- * A position in the list of connections, which is sorted by client, VIP and protocol. The connections after a position
- * stay the same when others start or end before it.
+ * A position in the list of connections, which is sorted by client, VIP and protocol. Connections that start or end
+ * before the position do not shift it.
  */
 public record Cursor(Flow.Peer client, Flow.Peer vip, Protocol protocol) implements Comparable<Cursor> {
 

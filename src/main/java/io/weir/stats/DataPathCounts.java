@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Port: reads the counters of the data path. */
+/** Reads the counters of the data path. */
 public interface DataPathCounts {
 
     /**
@@ -36,25 +36,25 @@ public interface DataPathCounts {
     /**
      * Connections of a proxy to a target.
      *
-     * @param opened connections since this pair was first used
+     * @param opened connections opened since this pair was first used
      * @param active open connections
      */
     record Connections(long opened, long active) {}
 
-    /** @param packets with this verdict since the data path was loaded */
+    /** @param packets the number of packets with this verdict and reason since the data path was loaded */
     record Verdict(String verdict, String reason, long packets) {}
 
     record Table(long entries, long capacity) {}
 
     /**
-     * The traffic of some targets.
+     * Reads the traffic of some targets.
      *
-     * @param indices of the targets
-     * @return traffic by index
+     * @param indices the targets' indices
+     * @return the traffic by index
      */
     Map<Integer, Traffic> targets(Set<Integer> indices);
 
-    /** Each proxy's part of the traffic of the targets with these indices. Pairs that never had any are absent. */
+    /** The traffic of the given targets, split by proxy. Pairs that never had traffic are absent. */
     default Map<Place, Traffic> trafficByProxy(Set<Integer> indices) {
         return Map.of();
     }
@@ -62,7 +62,7 @@ public interface DataPathCounts {
     /** The connections of each proxy to each target. Pairs that never had a connection are absent. */
     Map<Place, Connections> connections();
 
-    /** The packets of each reason, also if there were none. */
+    /** The packet count for each reason, including zeros. */
     List<Verdict> verdicts();
 
     /** The fill level of each table, by name. */
@@ -71,30 +71,30 @@ public interface DataPathCounts {
     /** The number of events that were lost because the buffer was full. */
     long eventsLost();
 
-    /** What TLS hellos led to, by the number of the proxy. Proxies that never had one are absent. */
+    /** The outcomes of TLS hellos, by proxy number. Proxies that never saw a hello are absent. */
     default Map<Integer, Map<HelloOutcome, Long>> hellos() {
         return Map.of();
     }
 
-    /** The source ports that the established connections of each proxy to each target have. */
+    /** The number of source ports in use by established connections, for each proxy and target. */
     default Map<Place, Long> sourcePorts() {
         return Map.of();
     }
 
-    /** @param place its target is 0 for connections that got none */
+    /** @param place the proxy and target; the target is 0 if none was chosen */
     record Failures(Place place, Failure failure, long connections) {}
 
-    /** The connections that did not come about, without zeros. */
+    /** The nonzero counts of failed connections. */
     default List<Failures> failures() {
         return List.of();
     }
 
-    /** How many of those were only counted, and are in no list or log. */
+    /** The number of failed connections that were counted but not listed or logged. */
     default long failuresOmitted() {
         return 0;
     }
 
-    /** How many source ports this node can give out for one source address and one target. */
+    /** The number of source ports that this node can allocate per source address and target. */
     default int sourcePortsPerAddress() {
         return 0;
     }

@@ -6,13 +6,13 @@ import java.util.List;
 /**
  * A snapshot of a histogram, with cumulative buckets as in Prometheus.
  *
- * @param buckets in ascending order
- * @param count of all values, also of those above the last bound
- * @param sum of all values
+ * @param buckets the buckets in ascending order
+ * @param count the number of values, including those above the last bound
+ * @param sum the sum of all values
  */
 public record Distribution(List<Bucket> buckets, long count, Duration sum) {
 
-    /** @param count of the values up to this bound */
+    /** @param count the number of values up to this bound */
     public record Bucket(Duration bound, long count) {}
 
     public Distribution {

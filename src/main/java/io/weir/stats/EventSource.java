@@ -2,7 +2,7 @@ package io.weir.stats;
 
 import java.util.function.Consumer;
 
-/** Port: reads the events of the data path. For one thread. Each event is read once. */
+/** Reads the events of the data path, each once. Not thread-safe. */
 public interface EventSource extends AutoCloseable {
 
     /**

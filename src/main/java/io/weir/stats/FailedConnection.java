@@ -7,12 +7,12 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * A connection that did not come about, or that its first target did not take.
+ * A connection that could not be established, or that its first target did not accept.
  *
- * @param proxy empty if it was removed
- * @param target empty if none was chosen
- * @param reason of the data path, where that says more; {@code retried} if the connection was offered to another target
- * @param isPending whether it is still waiting, so that it is not counted yet
+ * @param proxy the proxy's name; empty if the proxy was removed
+ * @param target the target; empty if none was chosen
+ * @param reason the data path's more specific reason, if any; {@code retried} if another target was tried
+ * @param isPending whether the handshake is still waiting, and is therefore not counted yet
  */
 public record FailedConnection(
         Instant time,
@@ -25,7 +25,9 @@ public record FailedConnection(
         Optional<String> reason,
         boolean isPending) {
 
-    /** No failed connection has a state, so a filter for one matches none. */
+    /**
+     * Whether the filter selects this connection. Failed connections have no state, so a state filter never matches.
+     */
     public boolean matches(ConnectionFilter filter) {
         return filter.state().isEmpty()
                 && filter.protocol().map(protocol::equals).orElse(true)

@@ -3,7 +3,7 @@ package io.weir.stats;
 
 import java.util.Locale;
 
-/** Why a connection did not come about, in the order of {@code enum failure_kind}. */
+/** Why a connection could not be established, in the order of {@code enum failure_kind}. */
 public enum Failure {
     REFUSED("the target refused it: nothing listens on its port, or its firewall rejects"),
     UNANSWERED("no answer came: the target is down, or its firewall drops the connection"),

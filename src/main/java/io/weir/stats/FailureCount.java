@@ -8,13 +8,13 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The failed connections of a proxy, of one kind.
+ * The number of failed connections for one proxy, target and kind of failure.
  *
- * @param target empty for those that got none
+ * @param target the target; empty for connections that got none
  */
 public record FailureCount(String proxy, Optional<Endpoint> target, Failure failure, long connections) {
 
-    /** Those of present proxies and targets, in a fixed order. */
+    /** The counts for the proxies and targets that still exist, sorted. */
     public static List<FailureCount> of(
             DataPathCounts counts, Map<Integer, String> proxies, Map<Integer, Endpoint> targets) {
         return counts.failures().stream()

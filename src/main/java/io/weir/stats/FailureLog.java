@@ -14,10 +14,10 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/** Keeps the latest failed connections, and hands them to the access log. */
+/** Keeps the latest failed connections, and passes them to the access log. */
 public final class FailureLog implements AutoCloseable {
 
-    /** Of each kind, so that a flood of one kind pushes no other out. */
+    /** The limit applies to each kind, so that a flood of one kind does not evict the others. */
     static final int KEPT = 1000;
 
     /** A line of the access log. */
@@ -25,7 +25,7 @@ public final class FailureLog implements AutoCloseable {
 
     record Failed(FailedConnection connection) implements Entry {}
 
-    /** So many failed connections have no line of their own. */
+    /** Stands for failed connections that were counted but not logged individually. */
     record Omitted(Instant time, long connections) implements Entry {}
 
     private final FailureSource source;
@@ -65,7 +65,7 @@ public final class FailureLog implements AutoCloseable {
         omitted = now;
     }
 
-    /** How many were only counted since this log was made. */
+    /** The number of failed connections that were counted but not listed since this log was created. */
     public long omitted() {
         return source.omitted() - omittedAtStart;
     }
@@ -74,7 +74,7 @@ public final class FailureLog implements AutoCloseable {
         return entries.subscribe(capacity);
     }
 
-    /** The newest first, with the handshakes that are still waiting. */
+    /** The latest failed connections, newest first, including handshakes that are still waiting. */
     public List<FailedConnection> latest(ConnectionFilter filter, int limit) {
         List<FailedConnection> all =
                 new ArrayList<>(source.pending(connection -> connection.matches(filter), Math.min(limit, KEPT)));

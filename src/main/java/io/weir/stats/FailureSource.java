@@ -5,15 +5,15 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** Port: the failed connections that the data path has recorded. */
+/** Reads the failed connections that the data path has recorded. */
 public interface FailureSource {
 
-    /** Hands over those since the last call. For one thread. */
+    /** Passes the failures since the last call to the reader. Not thread-safe. */
     void read(Consumer<FailedConnection> reader);
 
-    /** How many were only counted, because too many came in one second. */
+    /** The number of failures that were counted but not recorded, because too many came in one second. */
     long omitted();
 
-    /** Handshakes that have waited for some seconds, at most so many. It walks the flow table. */
+    /** Up to {@code limit} handshakes that have been waiting for several seconds. Scans the flow table. */
     List<FailedConnection> pending(Predicate<FailedConnection> wanted, int limit);
 }

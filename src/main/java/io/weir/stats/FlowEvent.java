@@ -10,7 +10,7 @@ import java.util.Optional;
 /** An established or ended connection. */
 public sealed interface FlowEvent {
 
-    /** The time when it was established, or of its last packet. */
+    /** When the connection was established or, for a closed connection, the time of its last packet. */
     Instant time();
 
     Connection connection();
@@ -36,7 +36,9 @@ public sealed interface FlowEvent {
             this(protocol, client, vip, proxy, target, Optional.empty());
         }
 
-        /** Where the connection goes: the target, on the port that the client asked for unless it has its own. */
+        /**
+         * The connection's destination: the target's address, with the VIP's port if the target has no port of its own.
+         */
         public Optional<Endpoint> place() {
             return target.map(known -> known.orPort(vip.port()));
         }
@@ -45,10 +47,10 @@ public sealed interface FlowEvent {
     /**
      * The connection was established: TCP after its handshake, UDP after the second datagram.
      *
-     * @param handshake time from the client's SYN to the target's answer, in microseconds; empty for UDP, for a
-     *     retransmitted SYN, and for a connection that was picked up
-     * @param promoted whether the connection is not new but was taken over from a peer
-     * @param age time since it was established, on whichever node
+     * @param handshake the time from the client's SYN to the target's reply, with microsecond precision; empty for UDP,
+     *     for a retransmitted SYN, and for a connection that was picked up midstream
+     * @param promoted whether the connection was taken over from a peer
+     * @param age the time since it was established, on any node
      */
     record Opened(Instant time, Connection connection, Optional<Duration> handshake, boolean promoted, Duration age)
             implements FlowEvent {
@@ -60,11 +62,12 @@ public sealed interface FlowEvent {
     }
 
     /**
-     * The connection ended. The event comes when the data path removes the connection, which is one timeout after the
-     * last packet.
+     * The connection ended. The event occurs when the data path removes the connection, one timeout after its last
+     * packet.
      *
-     * @param duration from its establishment to its last packet, with the precision of the kernel's clock (1 to 10 ms)
-     * @param totals traffic in each direction; zeros unless totals are kept
+     * @param duration the time from establishment to the last packet, with the precision of the kernel's clock (1 to 10
+     *     ms)
+     * @param totals the traffic in each direction; zeros unless totals are kept
      */
     record Closed(Instant time, Connection connection, Duration duration, Flow.Totals totals, Ending ending)
             implements FlowEvent {}

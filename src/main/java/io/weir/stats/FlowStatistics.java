@@ -4,7 +4,7 @@ import io.weir.model.AccessLog;
 import java.util.Optional;
 
 /**
- * The users of the flow events of a node: the event stream, the latencies of targets, and the access log if it is
+ * Owns the consumers of a node's flow events: the event stream, the target latencies, and the access log if it is
  * enabled.
  */
 public final class FlowStatistics implements AutoCloseable {
@@ -18,16 +18,16 @@ public final class FlowStatistics implements AutoCloseable {
     /** @param lostEarlier lines that the writers of earlier settings lost */
     private record Logging(Optional<AccessLogWriter> writer, long lostEarlier) {}
 
-    /** @param source closed with this */
+    /** @param source the event source, which is closed with this object */
     public FlowStatistics(EventSource source, IndexLookup names, FailureLog failures) {
         this.failures = failures;
         this.stream = new FlowStream(source, names, latencies::add);
     }
 
     /**
-     * Reads events at short intervals, for an observer that needs each event soon.
+     * Polls at short intervals, for an observer that needs each event soon.
      *
-     * @param source closed with this
+     * @param source the event source, which is closed with this object
      */
     public FlowStatistics(EventSource source, IndexLookup names, FailureLog failures, FlowStream.Observer observer) {
         this.failures = failures;
@@ -46,7 +46,10 @@ public final class FlowStatistics implements AutoCloseable {
         this.stream = new FlowStream(source, names, observers, FlowStream.SHORT_PAUSE_NANOS);
     }
 
-    /** Starts reading. What has happened while no node ran comes first, so the proxies' names and the access log must be there by now. */
+    /**
+     * Starts reading. Events from while the node was down come first, so the proxy names and the access log must be set
+     * up before.
+     */
     public void start() {
         stream.start();
         failures.start();

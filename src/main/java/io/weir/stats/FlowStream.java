@@ -40,7 +40,7 @@ public final class FlowStream implements AutoCloseable {
     /** Receives every event, in order, on the reader's thread. Must not block. */
     public interface Observer {
 
-        /** @param raw the same event as the data path wrote it, with its time and its connection's mode */
+        /** @param raw the same event as the data path wrote it, with its timestamp and its connection's mode */
         void seen(FlowEvent event, RawEvent raw);
 
         /** Receives the FINs and RSTs of connections. Subscribers do not get them. */
@@ -48,16 +48,16 @@ public final class FlowStream implements AutoCloseable {
     }
 
     /**
-     * @param source closed with the stream
-     * @param observer receives every event on the reader's own thread; must not block
+     * @param source the event source, which is closed with the stream
+     * @param observer receives every event on the reader's thread; must not block
      */
     public FlowStream(EventSource source, IndexLookup names, Consumer<FlowEvent> observer) {
         this(source, names, (event, _) -> observer.accept(event), PAUSE_NANOS);
     }
 
     /**
-     * @param source closed with the stream
-     * @param pollNanos between two polls
+     * @param source the event source, which is closed with the stream
+     * @param pollNanos the pause between two polls
      */
     FlowStream(EventSource source, IndexLookup names, Observer observer, long pollNanos) {
         this.source = source;
@@ -82,7 +82,7 @@ public final class FlowStream implements AutoCloseable {
         return all.subscribe(capacity);
     }
 
-    /** The same with the source of each connection. */
+    /** Like {@link #subscribe}, but each event includes the connection's translated source. */
     public Subscription<Sourced<FlowEvent>> subscribeWithSources(int capacity) {
         return sourced.subscribe(capacity);
     }

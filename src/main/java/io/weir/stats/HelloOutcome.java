@@ -3,28 +3,29 @@ package io.weir.stats;
 import java.util.Locale;
 
 /**
- * What the first bytes of a connection to a proxy with SNI routes led to, in the order of {@code enum hello_outcome}. From {@link
- * #UNKNOWN_NAME} to {@link #INCOMPLETE}, the connection went to the source routes and the default target. With {@code
- * :when-no-name :reject} it was reset instead, from {@link #UNREADABLE} on.
+ * The result of reading the first bytes of a connection to a proxy with SNI routes, in the order of {@code enum
+ * hello_outcome}. For {@link #UNKNOWN_NAME} through {@link #INCOMPLETE}, the connection falls back to the source routes
+ * and the default target. With {@code :when-no-name :reject}, {@link #UNREADABLE} through {@link #INCOMPLETE} are reset
+ * instead.
  */
 public enum HelloOutcome {
-    /** A route has the name. */
+    /** An SNI route matches the server name. */
     ROUTED,
-    /** No route has the name. */
+    /** No SNI route matches the server name. */
     UNKNOWN_NAME,
-    /** The hello has no name. */
+    /** The hello has no server name. */
     NO_NAME,
-    /** The hello's lengths contradict each other, or its name comes too late. */
+    /** The hello has inconsistent lengths, or its server name is too far from the start. */
     UNREADABLE,
-    /** The client speaks another protocol. */
+    /** The client uses another protocol. */
     NOT_TLS,
     /** The client sent nothing in time. */
     SILENT,
-    /** The hello began, and its name did not come in time. */
+    /** The hello began, but its server name did not arrive in time. */
     INCOMPLETE,
     /** The client gave up before a target was chosen. */
     ABANDONED,
-    /** It gave way to a later connection before a target was chosen. */
+    /** The connection was evicted by a newer one before a target was chosen. */
     EVICTED;
 
     /** The name in metrics and status. */

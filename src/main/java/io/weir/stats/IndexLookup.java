@@ -3,7 +3,7 @@ package io.weir.stats;
 import io.weir.model.Endpoint;
 import java.util.Optional;
 
-/** Port: finds the proxy and the target that the data path's numbers stand for at present. For several threads. */
+/** Maps the data path's numbers to the current proxies and targets. Thread-safe. */
 public interface IndexLookup {
 
     Optional<String> proxy(int number);

@@ -33,8 +33,8 @@ public final class Latencies {
     private record TargetHistograms(Histogram handshake, Histogram duration) {}
 
     /**
-     * @param handshake from the client's SYN to the target's answer, as this host saw them
-     * @param duration from the establishment of a connection to its last packet
+     * @param handshake the time from the client's SYN to the target's reply, measured on this host
+     * @param duration the time from a connection's establishment to its last packet
      */
     public record TargetLatencies(Distribution handshake, Distribution duration) {}
 
@@ -74,7 +74,7 @@ public final class Latencies {
         return all;
     }
 
-    /** Removes all other targets, because they no longer exist. */
+    /** Discards the data of all targets except the given ones. */
     public void keep(Set<Endpoint> known) {
         targets.keySet().retainAll(known);
     }

@@ -26,7 +26,7 @@ final class LogFormat {
 
     private LogFormat() {}
 
-    /** @param zone for the common log format; JSON uses UTC */
+    /** @param zone the time zone for the common log format; JSON uses UTC */
     static Function<Sourced<Closed>, String> of(AccessLog.Format format, ZoneId zone) {
         return switch (format) {
             case JSON -> LogFormat::json;
@@ -34,7 +34,7 @@ final class LogFormat {
         };
     }
 
-    /** The lines of failed connections have the fields of the others, so that their readers need no change. */
+    /** Formats failed connections with the same fields as closed ones, so that log parsers need no change. */
     static Function<FailureLog.Entry, String> ofFailures(AccessLog.Format format, ZoneId zone) {
         return entry -> {
             Line line = switch (entry) {
@@ -131,8 +131,8 @@ final class LogFormat {
     }
 
     /**
-     * {@code client - proxy [time] "PROTOCOL vip target" ending bytes-to-client} and, as the combined format adds fields,
-     * {@code bytes-to-target packets-to-target packets-to-client duration-ms}, and the source if it is translated.
+     * The common log format, {@code client - proxy [time] "PROTOCOL vip target" ending bytes-to-client}, followed by
+     * {@code bytes-to-target packets-to-target packets-to-client duration-ms} and the translated source, if any.
      */
     static String commonLog(Sourced<Closed> sourced, ZoneId zone) {
         return commonLog(Line.of(sourced), zone);

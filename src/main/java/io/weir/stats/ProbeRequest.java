@@ -8,9 +8,10 @@ import java.util.Optional;
 /**
  * The data path's request to probe the endpoints of a TCP connection, see {@code bpf/flow/probe.h}.
  *
- * @param source the address and port that the target sees as the client's
- * @param target the target's address; empty if it is no longer known, and in direct server return, where its socket has the VIP
- * @param isDeleted whether the connection was ended here, and its endpoints are still to be reset
+ * @param source the client address and port as the target sees them
+ * @param target the target's address; empty if it is no longer known, and in direct server return, where the target's
+ *     socket uses the VIP
+ * @param isDeleted whether the connection was deleted here, and its endpoints must still be reset
  */
 public record ProbeRequest(
         Flow.Peer client, Flow.Peer vip, Flow.Peer source, Optional<Endpoint> target, boolean isDeleted) {}

@@ -27,7 +27,7 @@ public record RawEvent(
         Optional<TranslatedSource> source,
         Optional<DirectReturn> directReturn) {
 
-    /** Of a connection whose target sees the client. */
+    /** Creates the event of a connection without source translation. */
     public RawEvent(
             long nanos,
             Protocol protocol,
@@ -50,8 +50,8 @@ public record RawEvent(
     public record Opening(Optional<Duration> handshake, boolean promoted, Duration age) implements Change {}
 
     /**
-     * @param duration from its establishment to its last packet
-     * @param idle from the last packet until the data path wrote the event
+     * @param duration the time from establishment to the last packet
+     * @param idle the time from the last packet until the data path wrote the event
      */
     public record End(Duration duration, Duration idle, Flow.Totals totals, FlowEvent.Ending ending)
             implements Change {}

@@ -28,8 +28,8 @@ final class RotatingFile implements AutoCloseable {
     private Optional<Open> open = Optional.empty();
 
     /**
-     * @param file without links: an operator may have moved the logs
-     * @param identity of the file that had the name when it was opened
+     * @param file the path with symbolic links resolved, because an operator may have moved the logs
+     * @param identity the file key at the time of opening
      */
     private record Open(FileChannel channel, Path file, Object identity) {}
 
@@ -48,9 +48,9 @@ final class RotatingFile implements AutoCloseable {
     }
 
     /**
-     * Creates or opens the file before there are lines.
+     * Creates or opens the file without writing to it.
      *
-     * @throws IOException if no line could be written
+     * @throws IOException if the file is not writable
      */
     void open() throws IOException {
         channel();
@@ -114,7 +114,7 @@ final class RotatingFile implements AutoCloseable {
         long size = channel.size();
         ByteBuffer tail = ByteBuffer.allocate((int) Math.min(size, LONGEST_LINE));
         while (tail.hasRemaining() && channel.read(tail, size - tail.remaining()) > 0) {
-            // until it is full
+            // keep reading until the buffer is full
         }
         int end = tail.position();
         while (end > 0 && tail.get(end - 1) != '\n') {

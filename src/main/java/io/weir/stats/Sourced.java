@@ -5,8 +5,8 @@ import io.weir.model.TranslatedSource;
 import java.util.Optional;
 
 /**
- * An event with the source that its connection has at the target.
+ * An event with the source address that the target sees.
  *
- * @param source empty if the target sees the client
+ * @param source the translated source; empty if the target sees the client's address
  */
 public record Sourced<E extends FlowEvent>(E event, Optional<TranslatedSource> source) {}

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.stats;
 
-/** The open connections of each target, by its index, as they count against its limit. For any thread. */
+/** The open connections and the connection limit of each target, by index. Thread-safe. */
 public interface TargetLoads {
 
     int open(int target);
 
-    /** The lowest that any proxy names; 0: none. */
+    /** The lowest limit that any proxy sets for the target; 0 for no limit. */
     int limit(int target);
 }

@@ -9,23 +9,23 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** Port: reads and ends the established flows in the data path's table. For several threads. */
+/** Reads and ends the established flows in the data path's table. Thread-safe. */
 public interface TrackedFlows {
 
     /**
-     * @param flow with its totals, if they are requested and kept
-     * @param proxy number of the proxy
-     * @param target index of the target
+     * @param flow the flow, with its totals if they are requested and kept
+     * @param proxy the proxy's number
+     * @param target the target's index
      * @param silent whether lists omit the flow, because it is not open and has been idle for longer than its timeout
      */
     record TrackedFlow(Flow flow, int proxy, int target, boolean silent, Optional<TranslatedSource> source) {
 
-        /** A flow whose target sees the client. */
+        /** Creates a flow without source translation. */
         public TrackedFlow(Flow flow, int proxy, int target, boolean silent) {
             this(flow, proxy, target, silent, Optional.empty());
         }
 
-        /** A flow that counts. */
+        /** Creates a flow that lists include. */
         public TrackedFlow(Flow flow, int proxy, int target) {
             this(flow, proxy, target, false);
         }
@@ -39,7 +39,10 @@ public interface TrackedFlows {
      */
     void walk(Predicate<TrackedFlow> visitor);
 
-    /** The flows that still exist at these sorted positions, in their order. A table that can look them up does that instead of this walk. */
+    /**
+     * The flows that still exist at these sorted positions, in order. Implementations with a direct lookup override
+     * this scan.
+     */
     default List<TrackedFlow> find(List<Cursor> positions) {
         Set<Cursor> wanted = Set.copyOf(positions);
         List<TrackedFlow> found = new ArrayList<>();

@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
-/** One revision and one peer that differs. It keeps what a change has made, and applies nothing. */
+/** A fake with one revision and one peer that differs. It records the result of a change, but applies nothing. */
 public final class CannedConfigurations implements Configurations, Revisions {
 
     private static final Revision FIRST = Revision.of(

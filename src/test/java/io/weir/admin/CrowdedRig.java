@@ -22,7 +22,10 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** A node with a thousand targets in five proxies under traffic. Some targets are out, with each possible reason. */
+/**
+ * A node with a thousand targets in five proxies under traffic. Some targets are unhealthy, drained, forced down or cut
+ * off.
+ */
 public final class CrowdedRig implements AutoCloseable {
 
     public static final int PROXIES = 5;

@@ -18,7 +18,7 @@ class RefusedCallsTest {
     private final RefusedCalls refused = new RefusedCalls(() -> now, log::add);
 
     @Test
-    void every_refusal_is_counted_and_a_flood_is_a_line_every_five_seconds() {
+    void every_refusal_is_counted_but_logged_at_most_every_five_seconds() {
         for (int i = 0; i < 1000; i++) {
             refused.add(Reason.WRONG_KEY, STRANGER);
             now += TimeUnit.MILLISECONDS.toNanos(10);
@@ -31,7 +31,7 @@ class RefusedCallsTest {
     }
 
     @Test
-    void a_flood_of_one_kind_does_not_hide_another() {
+    void a_flood_of_one_reason_does_not_suppress_the_log_line_of_another() {
         refused.add(Reason.WRONG_KEY, STRANGER);
         refused.add(Reason.FOREIGN_ADDRESS, IpAddress.parse("2001:db8::7"));
         assertThat(log)
@@ -40,7 +40,7 @@ class RefusedCallsTest {
     }
 
     @Test
-    void a_browser_that_has_no_key_yet_is_no_line() {
+    void a_request_without_a_key_is_counted_but_not_logged() {
         refused.add(Reason.NO_KEY, STRANGER);
         assertThat(refused.counts()).containsEntry("no_key", 1L).containsEntry("wrong_key", 0L);
         assertThat(log).isEmpty();

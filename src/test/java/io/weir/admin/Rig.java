@@ -81,7 +81,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
-/** The admin API with a running engine and a data path in memory, on its own port. */
+/** The admin API on a free port, with a running engine and an in-memory data path. */
 public final class Rig implements AutoCloseable {
 
     public static final String WEB = """
@@ -144,7 +144,7 @@ public final class Rig implements AutoCloseable {
         admin = AdminServer.start(settings, node());
     }
 
-    /** Gives the proxy "web" a route for api.example.com to 10.0.0.9:443, and hellos: 41 routed, 2 of unknown names. */
+    /** Adds an SNI route for api.example.com to the proxy "web", with 41 routed hellos and 2 of unknown names. */
     public void routeByName() {
         operations
                 .sniRoutes("web")
@@ -226,7 +226,7 @@ public final class Rig implements AutoCloseable {
 
     public volatile BgpStatus bgp = BgpStatus.NONE;
 
-    /** As a node whose peers are all away. */
+    /** Simulates a state directory that cannot be written. */
     public volatile boolean isDiskReadOnly;
 
     private final ManagedNode.Standby standby = new ManagedNode.Standby() {
@@ -374,7 +374,7 @@ public final class Rig implements AutoCloseable {
         };
     }
 
-    /** Connections of the clients from 198.51.100.1 on, with the targets in turns. */
+    /** Fake connections from 198.51.100.1 upwards, alternating between two targets. */
     public static final class Flows implements TrackedFlows {
         public final List<TrackedFlow> table = new CopyOnWriteArrayList<>();
 

@@ -34,7 +34,7 @@ class CheckShareTest {
                 "lb-1 lb-2 lb-3 lb-4 lb-5 | 3 | lb-1 lb-3 lb-5",
                 "lb-1 lb-2 lb-3 lb-4 lb-5 | 9 | lb-1 lb-2 lb-3 lb-4 lb-5",
             })
-    void these_check_it(String nodes, int count, String checkers) {
+    void the_chosen_checkers_match_fixed_values(String nodes, int count, String checkers) {
         ProxyTarget target = new ProxyTarget("web", Endpoint.parse("10.0.0.1:80"));
 
         assertThat(CheckShare.checkers(target, names(nodes), count))
@@ -46,7 +46,7 @@ class CheckShareTest {
     }
 
     @Test
-    void each_target_has_so_many_whatever_the_order_in_which_nodes_are_known() {
+    void the_checkers_do_not_depend_on_the_order_of_the_nodes() {
         Seed.times(200, random -> {
             List<NodeId> nodes = nodes(1 + random.nextInt(12));
             List<NodeId> shuffled = new ArrayList<>(nodes);
@@ -61,7 +61,7 @@ class CheckShareTest {
     }
 
     @Test
-    void without_a_node_only_what_it_checked_moves_and_to_one_other() {
+    void removing_a_node_keeps_the_remaining_checkers() {
         Seed.times(200, random -> {
             List<NodeId> nodes = nodes(3 + random.nextInt(10));
             NodeId gone = nodes.get(random.nextInt(nodes.size()));
@@ -77,7 +77,7 @@ class CheckShareTest {
     }
 
     @Test
-    void each_node_has_its_share() {
+    void checks_are_spread_evenly_over_the_nodes() {
         List<NodeId> nodes = nodes(5);
         int targets = 10_000;
         Map<NodeId, Integer> checks = new HashMap<>();

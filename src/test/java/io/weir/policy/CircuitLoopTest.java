@@ -67,7 +67,7 @@ class CircuitLoopTest {
     }
 
     /** The behaviour of the target. */
-    enum Manner {
+    enum Behavior {
         GOOD,
         /** Answers each SYN with a RST. */
         REFUSES,
@@ -79,45 +79,44 @@ class CircuitLoopTest {
 
     @ParameterizedTest
     @EnumSource(names = "GOOD", mode = EnumSource.Mode.EXCLUDE)
-    void a_bad_target_stays_cut_off_but_for_its_trials(Manner manner) {
+    void a_failing_target_gets_only_trial_connections(Behavior behavior) {
         Loop loop = new Loop(20);
-        loop.run(manner, 120);
+        loop.run(behavior, 120);
         assertThat(loop.circuit).isNotInstanceOf(Closed.class);
         long before = loop.sent;
 
-        loop.run(manner, 600);
+        loop.run(behavior, 600);
 
         assertThat(loop.closings).isZero();
         long trials = 600 / 30;
-        // The counters are read once a second, so a second's connections at a quarter of the weight can be added.
+        // The counters are read once a second, so each trial can overshoot by one second of connections at a quarter of
+        // the weight.
         assertThat(loop.sent - before).isBetween(3L, trials * (3 + 20 / 4));
     }
 
     @ParameterizedTest(name = "with {0} connections a second, well again after {1} seconds")
     @CsvSource({"20, 40", "20, 300", "1000, 100", "1, 300", "0.1, 900"})
-    void a_target_that_is_well_again_comes_back_and_stays(double perSecond, int seconds) {
-        for (Manner manner : Manner.values()) {
-            if (manner != Manner.GOOD) {
+    void a_recovered_target_closes_its_circuit_once(double perSecond, int seconds) {
+        for (Behavior behavior : Behavior.values()) {
+            if (behavior != Behavior.GOOD) {
                 Loop loop = new Loop(perSecond);
-                loop.run(manner, seconds);
-                assertThat(loop.circuit).as("%s", manner).isNotInstanceOf(Closed.class);
+                loop.run(behavior, seconds);
+                assertThat(loop.circuit).as("%s", behavior).isNotInstanceOf(Closed.class);
 
-                // The time for the last bad results, reset-timeout, the growth of the trial's share, and a trial
-                // connection or a
-                // while with the full weight.
-                loop.run(Manner.GOOD, 30 + 30 + 21 + 31);
+                // Time for the last bad results, reset-timeout, the growth of the trial share, and the trial itself.
+                loop.run(Behavior.GOOD, 30 + 30 + 21 + 31);
 
-                assertThat(loop.circuit).as("%s", manner).isInstanceOf(Closed.class);
-                assertThat(loop.closings).as("%s", manner).isEqualTo(1);
+                assertThat(loop.circuit).as("%s", behavior).isInstanceOf(Closed.class);
+                assertThat(loop.closings).as("%s", behavior).isEqualTo(1);
             }
         }
     }
 
     @Test
-    void a_target_that_fails_a_quarter_of_the_time_is_left_alone() {
+    void an_error_rate_of_a_quarter_does_not_open_the_circuit() {
         Loop loop = new Loop(50);
         for (int second = 0; second < 300; second++) {
-            loop.run(second % 4 == 3 ? Manner.REFUSES : Manner.GOOD, 1);
+            loop.run(second % 4 == 3 ? Behavior.REFUSES : Behavior.GOOD, 1);
         }
         assertThat(loop.openings).isZero();
     }
@@ -140,13 +139,13 @@ class CircuitLoopTest {
             this.perSecond = perSecond;
         }
 
-        void run(Manner manner, int seconds) {
+        void run(Behavior behavior, int seconds) {
             for (int i = 0; i < seconds; i++) {
-                turn(manner);
+                turn(behavior);
             }
         }
 
-        private void turn(Manner manner) {
+        private void turn(Behavior behavior) {
             second++;
             Candidate candidate = circuit.applied(Candidate.of(100), BREAKER, second * 1000L);
             due += candidate.exclusions().isEmpty()
@@ -157,10 +156,10 @@ class CircuitLoopTest {
             sent += syns;
             long timedOut = timeouts[second % HANDSHAKE_TIMEOUT];
             long earlyResets = resetsToCome;
-            timeouts[second % HANDSHAKE_TIMEOUT] = manner == Manner.ANSWERS_NOTHING ? syns : 0;
-            resetsToCome = manner == Manner.RESETS_EARLY ? syns : 0;
-            long handshakes = manner == Manner.GOOD || manner == Manner.RESETS_EARLY ? syns : 0;
-            long refused = manner == Manner.REFUSES ? syns : 0;
+            timeouts[second % HANDSHAKE_TIMEOUT] = behavior == Behavior.ANSWERS_NOTHING ? syns : 0;
+            resetsToCome = behavior == Behavior.RESETS_EARLY ? syns : 0;
+            long handshakes = behavior == Behavior.GOOD || behavior == Behavior.RESETS_EARLY ? syns : 0;
+            long refused = behavior == Behavior.REFUSES ? syns : 0;
             Circuit next = circuit.on(
                             new Event.Counted(Sample.of(syns, handshakes, refused, timedOut, earlyResets, 0)),
                             BREAKER,

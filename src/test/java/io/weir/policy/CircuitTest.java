@@ -16,7 +16,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class CircuitTest {
 
-    /** 5 errors and half of the connections, of 10 at least, within a minute; 3 on trial after 30 seconds. */
+    /**
+     * Opens at 5 errors and a 50 % error rate (from 10 connections on) within a minute. Tries 3 connections after 30
+     * seconds.
+     */
     private static final CircuitBreaker BREAKER =
             new CircuitBreaker(true, 5, 0.5, 3, Duration.ofSeconds(30), 10, Duration.ofMinutes(1));
 
@@ -24,7 +27,7 @@ class CircuitTest {
             new CircuitBreaker(false, 5, 0.5, 3, Duration.ofSeconds(30), 10, Duration.ofMinutes(1));
 
     @Test
-    void every_event_in_every_state() {
+    void every_event_in_every_state_follows_the_transition_table() {
         new Matrix("""
                 state      a second  30 s       5 errors  3 good     off     ForceOpen  ForceClose  Reset
                 CLOSED     CLOSED    CLOSED     OPEN      CLOSED     CLOSED  HELD       refused     CLOSED
@@ -83,7 +86,7 @@ class CircuitTest {
             counts begin anew after a reset        | 1:4/4/4 2:RESET 3:4/4/4              | C C C
             kept open by the operator              | 1:5/5/5 2:OPEN 60:                   | O O O
             """)
-    void a_circuit_opens_and_closes(String situation, String script, String trail) {
+    void sequences_of_samples_lead_to_the_expected_states(String situation, String script, String trail) {
         List<String> seen = new ArrayList<>();
         Circuit circuit = Circuit.CLOSED;
         for (String step : script.split(" ")) {
@@ -96,7 +99,7 @@ class CircuitTest {
     }
 
     @Test
-    void one_error_is_said_in_the_singular() {
+    void the_reason_uses_the_singular_for_one_error() {
         Event error = new Event.Counted(new Sample(1, 1, 1));
         CircuitBreaker strict = new CircuitBreaker(true, 1, 0.5, 3, Duration.ofSeconds(30), 1, Duration.ofMinutes(1));
 
@@ -105,7 +108,7 @@ class CircuitTest {
     }
 
     @Test
-    void a_cut_off_target_says_what_cut_it_off() {
+    void an_open_circuit_excludes_the_target_with_the_reason() {
         Transition<Circuit> opened = Circuit.CLOSED.on(new Event.Counted(new Sample(7, 7, 5)), BREAKER, 1000);
 
         assertThat(opened.why()).isEqualTo("5 errors in 7 connections within 60000 ms");
@@ -115,7 +118,9 @@ class CircuitTest {
         assertThat(Circuit.CLOSED.applied(Candidate.of(50), BREAKER, 2000)).isEqualTo(Candidate.of(50));
     }
 
-    /** The target's connections in the window; then its share on trial in percent, after some seconds. */
+    /**
+     * Columns: the target's usual connections in the window, the seconds on trial, and the expected share in percent.
+     */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
             it had 60                 | 60      | 0  | 5
@@ -127,7 +132,7 @@ class CircuitTest {
             it had hardly any         | 5       | 0  | 25
             nobody ever counted       | 0       | 0  | 25
             """)
-    void the_trial_begins_small_and_doubles(String situation, long usual, long seconds, long percent) {
+    void the_trial_share_starts_small_and_doubles(String situation, long usual, long seconds, long percent) {
         Circuit halfOpen = new HalfOpen(Trial.start(usual, 3, 5000), usual);
 
         double share = halfOpen.applied(Candidate.of(50), BREAKER, 5000 + seconds * 1000)
@@ -138,7 +143,7 @@ class CircuitTest {
     }
 
     @Test
-    void enough_connections_on_trial_let_no_more_through() {
+    void a_full_trial_admits_no_more_connections() {
         Circuit filled = new HalfOpen(Trial.start(60, 3, 5000), 60)
                 .on(new Event.Counted(new Sample(3, 1, 0)), BREAKER, 6000)
                 .state();

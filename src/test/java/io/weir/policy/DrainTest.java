@@ -28,7 +28,7 @@ class DrainTest {
     private static final Course COURSE = new Course(1000, TIMEOUT, 10, 3, Set.of());
 
     @Test
-    void every_event_in_every_state() {
+    void every_event_in_every_state_follows_the_transition_table() {
         new Matrix("""
                 state      start     none left  some in time  some too late  undrain
                 DRAINING   refused   COMPLETED  DRAINING      TIMED_OUT      CANCELLED
@@ -61,7 +61,7 @@ class DrainTest {
             out, back and out again    | 1000:0 2000:UNDRAIN 3000:START 4000:0 | COMPLETED CANCELLED DRAINING COMPLETED
             connections after the end  | 1000:0 2000:4                   | COMPLETED COMPLETED
             """)
-    void a_drain_takes_its_course(String situation, String script, String trail) {
+    void sequences_of_events_lead_to_the_expected_states(String situation, String script, String trail) {
         List<String> seen = new ArrayList<>();
         Drain drain = Drain.start(new Event.Start(TIMEOUT, 10), 0);
         for (String line : script.split(" ")) {
@@ -78,14 +78,14 @@ class DrainTest {
     }
 
     @Test
-    void only_what_was_given_back_gets_its_weight() {
+    void only_a_cancelled_drain_restores_the_weight() {
         assertThat(Arrays.stream(new String[] {"DRAINING", "COMPLETED", "TIMED_OUT", "CANCELLED"})
                         .filter(name -> !state(name).withholdsWeight()))
                 .containsExactly("CANCELLED");
     }
 
     @Test
-    void the_end_has_a_time_and_what_goes_on_a_deadline() {
+    void a_running_drain_has_a_deadline_and_an_ended_one_an_end_time() {
         assertThat(state("DRAINING").endedAt()).isEmpty();
         assertThat(state("DRAINING").nextChange()).hasValue(DEADLINE);
         for (String name : List.of("COMPLETED", "TIMED_OUT", "CANCELLED")) {
@@ -95,19 +95,19 @@ class DrainTest {
     }
 
     @Test
-    void counts_after_time_was_up_are_noted() {
+    void counts_are_still_recorded_after_the_timeout() {
         assertThat(state("TIMED_OUT").on(new Event.Counted(0), 40_000).state())
                 .isEqualTo(new TimedOut(new Course(1000, TIMEOUT, 10, 0, Set.of()), 9000));
     }
 
     @Test
-    void a_time_out_says_what_was_left() {
+    void the_timeout_reason_gives_the_remaining_connections() {
         assertThat(state("DRAINING").on(new Event.Counted(2), DEADLINE).why())
                 .isEqualTo("2 connections were left after 30000 ms");
     }
 
     @Test
-    void fewer_than_no_connections_are_refused() {
+    void a_negative_connection_count_is_refused() {
         assertThatThrownBy(() -> state("DRAINING").on(new Event.Counted(-1), IN_TIME))
                 .hasMessage("connections cannot be -1");
     }

@@ -24,14 +24,14 @@ public final class FlowHash {
     }
 
     /**
-     * @param seed of the hash without a key, 32 bits unsigned
+     * @param seed the seed of the unkeyed hash, 32 bits unsigned
      * @param key the cluster's secret
      */
     public static FlowHash by(int seed, Optional<HashKey> key) {
         return new FlowHash(seed, key);
     }
 
-    /** Without a key. */
+    /** The unkeyed hash of a flow. */
     public static int of(
             int seed, IpAddress source, int sourcePort, IpAddress destination, int destinationPort, Protocol protocol) {
         return by(seed, Optional.empty()).of(source, sourcePort, destination, destinationPort, protocol);
@@ -59,7 +59,7 @@ public final class FlowHash {
         return fold(key.isPresent() ? client.low() << 32 : client.low());
     }
 
-    /** Without a key. */
+    /** The unkeyed hash of a client. */
     public static int ofClient(int seed, IpAddress client) {
         return by(seed, Optional.empty()).ofClient(client);
     }
@@ -81,7 +81,7 @@ public final class FlowHash {
         return (int) (bits * LAST >>> 32);
     }
 
-    /** SipHash-1-3 of words in the byte order of the x86. */
+    /** SipHash-1-3 of little-endian words. */
     static long sipHash(HashKey key, long... words) {
         long[] v = {
             key.first() ^ 0x736f6d6570736575L,

@@ -16,7 +16,7 @@ class FlowHashTest {
     private static final IpAddress CLIENT = IpAddress.parse("192.0.2.9");
     private static final IpAddress VIP = IpAddress.parse("203.0.113.1");
 
-    /** The expected values are those of CPython's SipHash-1-3, which has this key with PYTHONHASHSEED=0. */
+    /** The expected values come from CPython's SipHash-1-3, which uses this key with PYTHONHASHSEED=0. */
     @Test
     void the_keyed_hash_is_siphash() {
         long first = 0x0706050403020100L;
@@ -28,7 +28,7 @@ class FlowHashTest {
     }
 
     @Test
-    void a_client_that_knows_one_seed_knows_no_port_of_another() {
+    void different_seeds_give_independent_target_choices() {
         List<Integer> guessed = targets("the seed that was guessed");
         List<Integer> real = targets("the seed that is used");
         assertThat(real).as("the same on all nodes").isEqualTo(targets("the seed that is used"));
@@ -38,7 +38,7 @@ class FlowHashTest {
         assertThat(alike).as("ports with the same of 4 targets, of 1,000").isBetween(180L, 320L);
     }
 
-    /** The target of each source port, of four. */
+    /** The chosen target, out of four, for each of 1,000 source ports. */
     private static List<Integer> targets(String seed) {
         FlowHash hash = FlowHash.by(0, Optional.of(new HashSeed(seed).key()));
         return IntStream.range(10_000, 11_000)

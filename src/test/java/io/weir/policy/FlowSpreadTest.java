@@ -19,7 +19,7 @@ class FlowSpreadTest {
 
     private static final int FLOWS = 100_000;
 
-    /** One false alarm in a thousand rows; seeds are fixed, so a row that passes always passes. */
+    /** The z-score for a false alarm rate of 0.1 %. Seeds are fixed, so a row that passes once always passes. */
     private static final double SIGNIFICANCE_Z = 3.0902;
 
     static Stream<Arguments> rows() {
@@ -38,7 +38,7 @@ class FlowSpreadTest {
                         Stream.of(Flows.values()).map(flows -> Arguments.of(describe(weights), weights, flows)));
     }
 
-    /** The flows' addresses: random, or as unfavourable as in practice. */
+    /** Address patterns of the flows: random, or sequential as they often are in practice. */
     enum Flows {
         RANDOM_V4,
         RANDOM_V6,
@@ -61,7 +61,7 @@ class FlowSpreadTest {
 
     @ParameterizedTest(name = "{0}, {2}")
     @MethodSource("rows")
-    void flows_spread_as_the_weights_say(String described, int[] weights, Flows flows) {
+    void flows_are_distributed_according_to_the_weights(String described, int[] weights, Flows flows) {
         List<Endpoint> targets = MaglevTest.targets(weights.length);
         int size = TableSize.choices(weights).getFirst();
         int[] slots = Maglev.slots(targets, weights, size);

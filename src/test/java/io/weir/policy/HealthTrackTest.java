@@ -32,7 +32,7 @@ class HealthTrackTest {
             UNHEALTHY | 1 | 0 | failure | UNHEALTHY | 0 | 1
             UNHEALTHY | 0 | 9 | failure | UNHEALTHY | 0 | 10
             """)
-    void every_result_in_every_status(
+    void every_result_in_every_status_follows_the_transition_table(
             Status status, int successes, int failures, String result, Status next, int good, int bad) {
         HealthTrack track = new HealthTrack(CHECK, status, successes, failures, OptionalLong.of(7));
 
@@ -51,7 +51,7 @@ class HealthTrackTest {
             down and back              | ++---++    | HHHHUUH
             not back at once           | ---+-+-++  | UUUUUUUUH
             """)
-    void a_row_of_results_leads_to_a_status(String situation, String results, String trail) {
+    void sequences_of_results_lead_to_the_expected_statuses(String situation, String results, String trail) {
         StringBuilder seen = new StringBuilder();
         HealthTrack track = HealthTrack.of(CHECK);
         for (int i = 0; i < results.length(); i++) {
@@ -73,7 +73,7 @@ class HealthTrackTest {
     }
 
     @Test
-    void a_target_that_is_not_checked_is_healthy_for_good() {
+    void an_unchecked_target_is_always_healthy() {
         HealthTrack track = HealthTrack.of(check(HealthCheck.Type.NONE, 1, 1));
 
         assertThat(track.status()).isEqualTo(Status.HEALTHY);
@@ -81,7 +81,7 @@ class HealthTrackTest {
     }
 
     @Test
-    void other_thresholds_keep_what_is_known() {
+    void changing_the_thresholds_keeps_the_status() {
         HealthTrack down = HealthTrack.of(CHECK).after(false, 1).after(false, 2).after(false, 3);
 
         HealthTrack patient = down.under(check(HealthCheck.Type.HTTP, 5, 5));

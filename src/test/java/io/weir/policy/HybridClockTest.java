@@ -14,12 +14,12 @@ class HybridClockTest {
     private static final NodeId TWO = new NodeId("lb-2");
 
     @Test
-    void it_follows_the_wall_clock() {
+    void the_clock_follows_the_wall_clock() {
         assertThat(HybridClock.of(ONE).ticked(1_000).ticked(2_000).time()).isEqualTo(new HybridTime(2_000, 0, ONE));
     }
 
     @Test
-    void it_goes_on_when_the_wall_clock_jumps_back() {
+    void the_clock_keeps_advancing_when_the_wall_clock_jumps_back() {
         HybridClock clock = HybridClock.of(ONE).ticked(5_000).ticked(1_000).ticked(1_001);
 
         assertThat(clock.time()).isEqualTo(new HybridTime(5_000, 2, ONE));
@@ -27,7 +27,7 @@ class HybridClockTest {
     }
 
     @Test
-    void whatever_the_wall_clock_does_each_time_is_later_than_all_before_and_all_heard() {
+    void each_timestamp_is_later_than_all_earlier_and_received_ones() {
         Seed.times(300, random -> {
             HybridClock clock = HybridClock.of(ONE);
             HybridTime last = clock.time();
@@ -48,7 +48,7 @@ class HybridClockTest {
     }
 
     @Test
-    void a_peer_whose_clock_is_far_ahead_does_not_drag_it_along() {
+    void a_peer_clock_that_is_far_ahead_does_not_advance_the_clock() {
         HybridTime farAhead = new HybridTime(1_000 + 60_001, 0, TWO);
         HybridClock clock = HybridClock.of(ONE).ticked(1_000).heard(farAhead, 1_000);
 
@@ -58,7 +58,7 @@ class HybridClockTest {
     }
 
     @Test
-    void who_knows_what_was_said_too_far_ahead_says_something_later_still() {
+    void a_fact_from_far_ahead_is_replaced_with_a_still_later_timestamp() {
         HybridTime farAhead = new HybridTime(9_000_000, 4, TWO);
 
         assertThat(HybridClock.of(ONE).ticked(1_000).after(Optional.of(farAhead)))
@@ -66,14 +66,14 @@ class HybridClockTest {
     }
 
     @Test
-    void a_counter_that_is_full_begins_the_next_millisecond() {
+    void a_counter_overflow_advances_to_the_next_millisecond() {
         HybridTime full = new HybridTime(7, Integer.MAX_VALUE, TWO);
 
         assertThat(HybridClock.of(ONE).heard(full, 7).ticked(7).time()).isEqualTo(new HybridTime(8, 0, ONE));
     }
 
     @Test
-    void there_is_no_time_outside_of_what_a_clock_can_say() {
+    void out_of_range_timestamps_are_refused() {
         assertThatIllegalArgumentException().isThrownBy(() -> new HybridTime(-1, 0, ONE));
         assertThatIllegalArgumentException().isThrownBy(() -> new HybridTime(HybridTime.LATEST + 1, 0, ONE));
         assertThatIllegalArgumentException().isThrownBy(() -> new HybridTime(1, -1, ONE));

@@ -17,13 +17,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Least connections with simulated targets: shares bring connections, and connections change the shares. */
+/** Least connections as a feedback loop with simulated targets. */
 class LeastConnectionsLoopTest {
 
     private static final double ARRIVALS = 2000;
 
     /** At the start, the first target has all connections. */
-    @ParameterizedTest(name = "connections that live {0} looks, weights {1}, weighted {2}")
+    @ParameterizedTest(name = "connections that live {0} updates, weights {1}, weighted {2}")
     @CsvSource({
         "0.05, 1 1, true",
         "0.5, 1 1, true",
@@ -37,7 +37,7 @@ class LeastConnectionsLoopTest {
         "4, 70 20 10, false",
         "4, 1 1 1 1 1 1 1 1 1 1, true",
     })
-    void connections_come_to_what_the_weights_want_and_do_not_swing(
+    void connections_converge_to_the_weights_without_oscillating(
             double lifetime, String weightsText, boolean weighted) {
         double[] weights = Arrays.stream(weightsText.split(" "))
                 .mapToDouble(Double::parseDouble)
@@ -45,8 +45,8 @@ class LeastConnectionsLoopTest {
         Loop loop = new Loop(weights, weighted);
         loop.counts[0] = ARRIVALS * Math.max(1, lifetime);
         List<Double> distances = new ArrayList<>();
-        for (int look = 0; look < 60 + 20 * lifetime; look++) {
-            loop.look(new Fluid(
+        for (int update = 0; update < 60 + 20 * lifetime; update++) {
+            loop.update(new Fluid(
                     DoubleStream.generate(() -> lifetime).limit(weights.length).toArray()));
             double share = loop.held(0) * loop.wanted(0);
             distances.add(Math.log(share / (1 - share)) - Math.log(loop.wanted(0) / (1 - loop.wanted(0))));
@@ -60,10 +60,9 @@ class LeastConnectionsLoopTest {
     }
 
     /**
-     * The largest distance from the goal on each side, one after the other. Distances below the precision of the rule are
-     * ignored.
+     * The peak of each swing around the goal, in order. Distances below the algorithm's precision are ignored.
      *
-     * @param distances on the scale on which the loop is linear
+     * @param distances the distances from the goal, on the scale on which the loop is linear
      */
     private static List<Double> swings(List<Double> distances) {
         List<Double> swings = new ArrayList<>();
@@ -82,23 +81,23 @@ class LeastConnectionsLoopTest {
     }
 
     @Test
-    void a_slow_target_gets_fewer_and_holds_the_cube_root_of_its_slowness() {
+    void a_target_that_is_eight_times_slower_holds_twice_the_connections() {
         Loop loop = new Loop(new double[] {1, 1}, true);
-        for (int look = 0; look < 400; look++) {
-            loop.look(new Fluid(8, 1));
+        for (int update = 0; update < 400; update++) {
+            loop.update(new Fluid(8, 1));
         }
         assertThat(loop.counts[0] / loop.counts[1]).isCloseTo(2, within(0.1));
     }
 
     @Test
-    void chance_in_arrivals_and_departures_is_not_amplified() {
+    void random_arrivals_and_departures_are_not_amplified() {
         Seed.times(30, random -> {
             double[] weights = random.doubles(2 + random.nextInt(5), 1, 10).toArray();
             double lifetime = 0.5 + 20 * random.nextDouble();
             Loop loop = new Loop(weights, random.nextBoolean());
-            for (int look = 0; look < 100 + 10 * lifetime; look++) {
-                loop.look(new Chance(random, lifetime));
-                if (look > 50 + 10 * lifetime) {
+            for (int update = 0; update < 100 + 10 * lifetime; update++) {
+                loop.update(new Chance(random, lifetime));
+                if (update > 50 + 10 * lifetime) {
                     for (int i = 0; i < weights.length; i++) {
                         double deviation = 1 / Math.sqrt(loop.counts[i]);
                         assertThat(loop.held(i))
@@ -115,7 +114,10 @@ class LeastConnectionsLoopTest {
         double after(int target, double count, double arrivals);
     }
 
-    /** Without randomness, so that only the rule can oscillate: connections arrive evenly and end after their lifetime. */
+    /**
+     * A deterministic model, so that any oscillation comes from the algorithm: connections arrive and end at steady
+     * rates.
+     */
     private record Fluid(double... lifetimes) implements Course {
         @Override
         public double after(int target, double count, double arrivals) {
@@ -146,7 +148,7 @@ class LeastConnectionsLoopTest {
             this.counts = new double[weights.length];
         }
 
-        void look(Course course) {
+        void update(Course course) {
             Map<Endpoint, Load> loads = new LinkedHashMap<>();
             for (int i = 0; i < weights.length; i++) {
                 loads.put(LeastConnectionsTest.endpoint(i), new Load(weights[i], Math.round(counts[i])));
@@ -158,7 +160,7 @@ class LeastConnectionsLoopTest {
             }
         }
 
-        /** The target's share of all connections by its weight. */
+        /** The share of all connections that the target should have. */
         double wanted(int target) {
             return weighted ? weights[target] / Arrays.stream(weights).sum() : 1.0 / weights.length;
         }

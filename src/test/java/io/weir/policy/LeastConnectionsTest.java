@@ -27,7 +27,8 @@ class LeastConnectionsTest {
             an empty one is not flooded                    | 100000/50 0/50      | true  | 6 94
             one of three is full                           | 1000/34 10/33 10/33 | true  | 6 47 47
             """)
-    void one_look_at_the_counts(String situation, String loads, boolean weighted, String expected) {
+    void one_update_shifts_the_shares_to_less_loaded_targets(
+            String situation, String loads, boolean weighted, String expected) {
         Map<Endpoint, Load> group = loads(loads);
 
         double[] shares = shares(LeastConnections.START.after(group, weighted), group, weighted);
@@ -37,7 +38,7 @@ class LeastConnectionsTest {
     }
 
     @Test
-    void a_target_that_comes_back_begins_in_the_middle() {
+    void a_returning_target_starts_at_level_one() {
         LeastConnections uneven = LeastConnections.START;
         for (int i = 0; i < 20; i++) {
             uneven = uneven.after(loads("100/1 1/1"), true);
@@ -49,7 +50,7 @@ class LeastConnectionsTest {
     }
 
     @Test
-    void a_small_change_costs_no_table() {
+    void a_small_change_keeps_the_same_levels() {
         LeastConnections even = LeastConnections.START.after(loads("100/1 100/1"), true);
 
         assertThat(even.after(loads("101/1 99/1"), true)).isSameAs(even);

@@ -38,7 +38,7 @@ class MaglevTest {
         assertThat(Arrays.hashCode(slots)).isEqualTo(2001130925);
     }
 
-    /** The tables of groups with session persistence. */
+    /** These tables are used by groups with session persistence. */
     @Test
     void the_same_hosts_have_the_same_slots_whatever_their_ports() {
         int[] weights = {50, 30, 20};
@@ -67,8 +67,7 @@ class MaglevTest {
     }
 
     /**
-     * With 2 to 1,000 equal targets, the other targets' slots that move are at most two in a hundred of all slots. In an ideal
-     * table, none would move.
+     * With 2 to 1,000 equal targets, less than 2 % of all slots move between the remaining targets. Ideally none would.
      */
     @ParameterizedTest
     @ValueSource(ints = {2, 3, 5, 10, 20, 100, 1000})

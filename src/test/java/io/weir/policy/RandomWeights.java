@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
 
-/** Random weights of targets: small ones, any, and often the lowest and highest. */
+/** Random target weights, biased towards small values and the two extremes. */
 final class RandomWeights {
 
     private static final int MOST = 65_535;

@@ -11,13 +11,13 @@ import org.junit.jupiter.api.Test;
 class RoundRobinTableTest {
 
     @Test
-    void a_heavy_target_does_not_take_its_turns_in_a_row() {
+    void the_slots_of_a_heavy_target_are_interleaved_with_the_others() {
         assertThat(RoundRobinTable.slots(new int[] {4, 2, 1}, 7)).containsExactly(0, 1, 0, 2, 0, 1, 0);
         assertThat(RoundRobinTable.slots(new int[] {5, 1, 1}, 7)).containsExactly(0, 1, 0, 0, 0, 2, 0);
     }
 
     @Test
-    void from_any_turn_on_each_target_is_within_a_few_connections_of_its_share_and_whole_rounds_are_exact() {
+    void shares_are_nearly_exact_from_any_start_and_exact_after_whole_rounds() {
         Seed.times(200, random -> {
             int[] weights = random.ints(2 + random.nextInt(7), 1, 20).toArray();
             int round = IntStream.of(weights).sum();

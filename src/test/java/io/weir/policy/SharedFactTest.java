@@ -27,7 +27,7 @@ class SharedFactTest {
 
     @ParameterizedTest
     @EnumSource
-    void the_order_of_two_does_not_matter(Kind kind) {
+    void merge_is_commutative(Kind kind) {
         Seed.times(2_000, random -> {
             SharedFact one = fact(kind, random);
             SharedFact other = fact(kind, random);
@@ -37,7 +37,7 @@ class SharedFactTest {
 
     @ParameterizedTest
     @EnumSource
-    void it_does_not_matter_which_two_of_three_come_first(Kind kind) {
+    void merge_is_associative(Kind kind) {
         Seed.times(2_000, random -> {
             SharedFact one = fact(kind, random);
             SharedFact two = fact(kind, random);
@@ -49,7 +49,7 @@ class SharedFactTest {
 
     @ParameterizedTest
     @EnumSource
-    void what_was_heard_before_changes_nothing(Kind kind) {
+    void merge_is_idempotent(Kind kind) {
         Seed.times(2_000, random -> {
             SharedFact one = fact(kind, random);
             SharedFact both = SharedFact.merge(one, fact(kind, random));
@@ -60,7 +60,7 @@ class SharedFactTest {
 
     @ParameterizedTest
     @EnumSource
-    void nodes_that_heard_the_same_agree_whatever_the_order_and_the_repetitions(Kind kind) {
+    void nodes_with_the_same_facts_agree_regardless_of_order_and_duplicates(Kind kind) {
         Seed.times(500, random -> {
             List<SharedFact> said = new ArrayList<>();
             for (int i = 0; i < 8; i++) {
@@ -124,7 +124,7 @@ class SharedFactTest {
             the operator's word is above a counter's | 1 HELD 1  | 1 OPEN 2   | 1 HELD 1
             of two of the same, the later           | 1 OPEN 1   | 1 OPEN 2   | 1 OPEN 2
             """)
-    void a_circuit_is_open_unless_it_was_closed_by_who_knew(String rule, String one, String other, String merged) {
+    void an_open_circuit_wins_unless_a_later_epoch_closes_it(String rule, String one, String other, String merged) {
         assertThat(SharedFact.merge(circuit(one), circuit(other))).isEqualTo(circuit(merged));
     }
 
@@ -136,14 +136,14 @@ class SharedFactTest {
     }
 
     @Test
-    void the_latest_word_on_health_counts() {
+    void the_latest_health_fact_wins() {
         Health down = new Health(false, "connection refused", at(5, ONE));
         Health up = new Health(true, "", at(6, TWO));
         assertThat(SharedFact.merge(down, up)).isEqualTo(up);
     }
 
     @Test
-    void of_two_words_on_health_at_one_time_the_same_one_counts_everywhere() {
+    void simultaneous_health_facts_have_the_same_winner_everywhere() {
         Health one = new Health(false, "connection refused", at(5, ONE));
         Health two = new Health(true, "", at(5, TWO));
         assertThat(SharedFact.merge(one, two))
@@ -152,7 +152,7 @@ class SharedFactTest {
     }
 
     @Test
-    void a_drain_survives_an_undrain_that_did_not_know_it() {
+    void a_concurrent_drain_survives_an_undrain() {
         Drain known = new Drain(at(5, ONE), Duration.ofSeconds(30), Optional.empty());
         Drain undone = new Drain(known.began(), known.timeout(), Optional.of(known.at()));
         Drain meanwhile = new Drain(at(5, TWO), Duration.ofSeconds(9), Optional.empty());
@@ -164,7 +164,7 @@ class SharedFactTest {
     }
 
     @Test
-    void a_drain_that_was_taken_back_does_not_come_back_with_who_has_not_heard() {
+    void a_stale_drain_does_not_undo_an_undrain() {
         Drain drained = new Drain(at(5, ONE), Duration.ofSeconds(30), Optional.empty());
         Drain undone = new Drain(drained.began(), drained.timeout(), Optional.of(drained.at()));
 

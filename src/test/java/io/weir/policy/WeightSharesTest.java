@@ -10,13 +10,13 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Rules that the effective weights always follow, with random groups of 1 to 50 targets. */
+/** Invariants of the effective weights, checked with random groups of 1 to 50 targets. */
 class WeightSharesTest {
 
     private static final int GROUPS = 1000;
 
     @Test
-    void the_sum_stays_as_long_as_one_target_is_not_firmly_out() {
+    void the_sum_of_weights_is_preserved_unless_all_targets_are_definitely_out() {
         everyGroup((candidates, effective) -> {
             int whole = candidates.stream().mapToInt(Candidate::weight).sum();
             boolean anyLeft = !candidates.stream().allMatch(Candidate::isFirmlyOut);
@@ -25,7 +25,7 @@ class WeightSharesTest {
     }
 
     @Test
-    void who_is_firmly_out_gets_nothing_and_everyone_else_something_when_all_failed() {
+    void if_all_targets_fail_all_but_the_definitely_excluded_keep_a_share() {
         everyGroup((candidates, effective) -> {
             boolean allFailed = candidates.stream().noneMatch(Candidate::isSound);
             for (int i = 0; i < candidates.size(); i++) {
@@ -41,7 +41,7 @@ class WeightSharesTest {
     }
 
     @Test
-    void a_weight_is_its_part_of_the_sum_to_within_one() {
+    void rounded_weights_are_within_one_of_their_exact_share() {
         everyGroup((candidates, effective) -> {
             double parts = effective.stream().mapToLong(Effective::parts).sum();
             int whole = effective.stream().mapToInt(Effective::weight).sum();
@@ -52,7 +52,7 @@ class WeightSharesTest {
     }
 
     @Test
-    void a_sound_target_never_loses_to_one_that_is_kept_from_its_weight() {
+    void an_unaffected_target_never_gets_less_than_its_configured_weight() {
         everyGroup((candidates, effective) -> {
             for (int i = 0; i < candidates.size(); i++) {
                 if (candidates.get(i).cause().isEmpty()) {

@@ -56,7 +56,7 @@ class WeightsTest {
             a name with three addresses            | 50 50-s3 50-s3 50-s3 | 50 17 17 16
             one address of a name is unhealthy     | 50 50-s2 50-s2u   | 67 33 0
             """)
-    void the_standing_share_what_the_others_leave(String situation, String candidates, String expected) {
+    void available_targets_share_the_weight_of_excluded_ones(String situation, String candidates, String expected) {
         assertThat(Weights.effective(candidates(candidates)))
                 .extracting(Effective::weight)
                 .containsExactlyElementsOf(
@@ -70,7 +70,7 @@ class WeightsTest {
             50-u 50-d        | 0 0      | unhealthy: connection refused; no target is left, clients are refused; drained; no target is left, clients are refused
             50-u 50-h10      | 0 100    | unhealthy: connection refused; all targets failed: original weights (circuit half-open)
             """)
-    void where_clients_are_rejected_failed_targets_get_nothing_also_when_all_have_failed(
+    void in_reject_mode_failed_targets_get_nothing_even_if_all_have_failed(
             String candidates, String weights, String reasons) {
         List<Effective> effective = Weights.effective(candidates(candidates), WhenNoTarget.REJECT);
         assertThat(effective.stream().map(each -> String.valueOf(each.weight())))
@@ -106,7 +106,7 @@ class WeightsTest {
             100-d            | drained; no target is left
             50-d 50-n        | drained; no target is left; unresolved; no target is left
             """)
-    void every_weight_says_its_reason(String candidates, String expected) {
+    void every_effective_weight_has_a_reason(String candidates, String expected) {
         assertThat(String.join(
                         "; ",
                         Weights.effective(candidates(candidates)).stream()
@@ -116,7 +116,7 @@ class WeightsTest {
     }
 
     @Test
-    void shares_that_percents_cannot_say_stand_in_the_parts() {
+    void a_share_that_rounds_to_weight_zero_still_has_parts() {
         assertThat(Weights.effective(candidates("99 1-h1")))
                 .satisfiesExactly(large -> assertThat(large.weight()).isEqualTo(100), trial -> {
                     assertThat(trial.weight()).isZero();
@@ -125,7 +125,7 @@ class WeightsTest {
     }
 
     @Test
-    void what_nothing_lowers_keeps_its_configured_number_in_the_parts() {
+    void unreduced_weights_are_used_as_parts_unchanged() {
         assertThat(Weights.effective(candidates("50 30-u 20")))
                 .extracting(Effective::parts)
                 .containsExactly(50, 0, 20);
@@ -133,14 +133,14 @@ class WeightsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"65536", "50-r0", "50-r101", "50-h101", "50-f0", "50-s0"})
-    void a_number_that_makes_no_sense_is_refused(String candidate) {
+    void out_of_range_values_are_refused(String candidate) {
         assertThatThrownBy(() -> candidate(candidate))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("not");
     }
 
     @Test
-    void what_only_lowers_a_weight_is_no_exclusion() {
+    void a_cause_that_only_lowers_the_weight_cannot_be_an_exclusion() {
         assertThatThrownBy(() -> new Exclusion(Cause.RECOVERING, ""))
                 .hasMessage("'recovering' lowers a weight, it excludes nobody");
     }
@@ -150,9 +150,9 @@ class WeightsTest {
     }
 
     /**
-     * {@code d}rained, {@code a}dministratively down, {@code n}o address, no {@code i}nterface, {@code c}ut off,
-     * {@code u}nhealthy, {@code h}alf-open with percent, {@code r}ecovering with percent, least-connections {@code f}actor,
-     * name with {@code s}o many addresses.
+     * Parses a candidate. Letters: d = drained, a = administratively down, n = no address, i = no interface, c =
+     * circuit open, u = unhealthy, h = half-open (percent), r = recovering (percent), f = least-connections factor, s =
+     * weight shared among this many addresses.
      */
     private static Candidate candidate(String text) {
         String[] parts = text.split("-", 2);

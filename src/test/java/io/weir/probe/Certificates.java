@@ -14,7 +14,7 @@ public record Certificates(SSLContext server, SSLContext client) {
 
     private static final char[] PASSWORD = "password".toCharArray();
 
-    /** @param names as keytool writes them: {@code dns:web.example} */
+    /** @param names the subject alternative names in keytool's syntax, such as {@code dns:web.example} */
     public static Certificates selfSigned(Path directory, String names) throws Exception {
         Path file = directory.resolve("store.p12");
         Run.command(

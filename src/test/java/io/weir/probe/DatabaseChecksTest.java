@@ -39,7 +39,7 @@ class DatabaseChecksTest {
 
     /** MySQL would count each accepted connection as a failed login. */
     @Test
-    void the_server_accepts_no_connection_of_a_plain_tcp_check_or_of_the_doctor() throws IOException {
+    void plain_tcp_checks_and_the_doctor_never_complete_the_handshake() throws IOException {
         try (ServerSocket server = new ServerSocket(0, 50, InetAddress.ofLiteral("127.0.0.1"))) {
             Endpoint target = Endpoint.of("127.0.0.1", server.getLocalPort());
             assertThat(run(target, ":type :tcp")).isInstanceOf(CheckResult.Passed.class);
@@ -70,7 +70,7 @@ class DatabaseChecksTest {
         }
     }
 
-    /** The server asks for each method in turn, and then ends the login with the error. */
+    /** The server asks for each authentication method in turn, and then ends the login with the error. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             ''          | ''                         | 1045 | ''   | true

@@ -23,7 +23,7 @@ class DnsCacheFileTest {
     }
 
     @Test
-    void what_is_written_is_read_and_names_without_addresses_are_left_out() throws Exception {
+    void names_survive_a_round_trip_except_those_without_addresses() throws Exception {
         DnsCacheFile file = new DnsCacheFile(directory.resolve("new").resolve("names"));
         SortedMap<String, List<IpAddress>> names = new TreeMap<>();
         names.put("web.test", addresses("10.0.0.1", "2001:db8::1"));
@@ -35,12 +35,12 @@ class DnsCacheFileTest {
     }
 
     @Test
-    void a_file_that_is_not_there_knows_nothing() {
+    void a_missing_file_has_no_names() {
         assertThat(new DnsCacheFile(directory.resolve("absent")).read()).isEmpty();
     }
 
     @Test
-    void damaged_lines_cost_themselves_only() throws Exception {
+    void only_damaged_lines_are_skipped() throws Exception {
         Path path = directory.resolve("names");
         byte[] text = ("a.test 10.0.0.1\nb.test\nc.test 10.0.0.999\n\n\u0000\u00ff d\ne/f 10.0.0.2\na.test 10.0.0.3\n"
                         + "g.test 10.0.0.4 2001:db8::4\nh.test 10.0.0")
@@ -52,7 +52,7 @@ class DnsCacheFileTest {
     }
 
     @Test
-    void a_file_cut_short_anywhere_is_still_read() throws Exception {
+    void a_truncated_file_is_still_readable() throws Exception {
         Path path = directory.resolve("names");
         byte[] text = "web.test 10.0.0.1 10.0.0.2\nshop.test 2001:db8::1\n".getBytes(StandardCharsets.UTF_8);
         for (int length = 0; length <= text.length; length += 3) {
@@ -62,7 +62,7 @@ class DnsCacheFileTest {
     }
 
     @Test
-    void it_does_not_grow_without_bound() throws Exception {
+    void names_and_addresses_are_limited_in_number() throws Exception {
         DnsCacheFile file = new DnsCacheFile(directory.resolve("names"));
         SortedMap<String, List<IpAddress>> names = new TreeMap<>();
         List<IpAddress> many = IntStream.range(0, 300)

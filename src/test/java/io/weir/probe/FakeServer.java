@@ -16,46 +16,46 @@ import javax.net.ssl.SSLContext;
 final class FakeServer implements AutoCloseable {
 
     /** Handles a connection, which is closed afterwards. */
-    interface Manner {
+    interface Behavior {
         void treat(Socket connection, FakeServer server) throws Exception;
     }
 
     private final ServerSocket listener;
-    private final Manner manner;
+    private final Behavior behavior;
     private final List<Socket> connections = new CopyOnWriteArrayList<>();
     private final List<String> requests = new CopyOnWriteArrayList<>();
     private final CountDownLatch closed = new CountDownLatch(1);
 
-    private FakeServer(ServerSocket listener, Manner manner) {
+    private FakeServer(ServerSocket listener, Behavior behavior) {
         this.listener = listener;
-        this.manner = manner;
+        this.behavior = behavior;
         Thread.ofVirtual().start(this::accept);
     }
 
-    static FakeServer of(Manner manner) {
-        return of("127.0.0.1", manner);
+    static FakeServer of(Behavior behavior) {
+        return of("127.0.0.1", behavior);
     }
 
-    static FakeServer of(String address, Manner manner) {
+    static FakeServer of(String address, Behavior behavior) {
         try {
-            return new FakeServer(new ServerSocket(0, 50, InetAddress.ofLiteral(address)), manner);
+            return new FakeServer(new ServerSocket(0, 50, InetAddress.ofLiteral(address)), behavior);
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
     }
 
-    static FakeServer tls(SSLContext context, Manner manner) {
+    static FakeServer tls(SSLContext context, Behavior behavior) {
         try {
             return new FakeServer(
                     context.getServerSocketFactory().createServerSocket(0, 50, InetAddress.ofLiteral("127.0.0.1")),
-                    manner);
+                    behavior);
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
     }
 
     /** Reads the request, then answers. */
-    static Manner answering(String answer) {
+    static Behavior answering(String answer) {
         return (connection, server) -> {
             server.readRequest(connection);
             connection.getOutputStream().write(answer.getBytes(StandardCharsets.ISO_8859_1));
@@ -66,15 +66,15 @@ final class FakeServer implements AutoCloseable {
         return "HTTP/1.1 " + code + " Whatever\r\nContent-Length: 0\r\n\r\n";
     }
 
-    static final Manner SILENT = (connection, server) -> server.closed.await();
+    static final Behavior SILENT = (connection, server) -> server.closed.await();
 
-    static final Manner RESETTING = (connection, server) -> connection.setSoLinger(true, 0);
+    static final Behavior RESETTING = (connection, server) -> connection.setSoLinger(true, 0);
 
     Endpoint endpoint() {
         return Endpoint.of(listener.getInetAddress().getHostAddress(), listener.getLocalPort());
     }
 
-    /** Heads of the requests that came. */
+    /** The headers of the requests received so far. */
     List<String> requests() {
         return List.copyOf(requests);
     }
@@ -109,9 +109,9 @@ final class FakeServer implements AutoCloseable {
 
     private void treat(Socket connection) {
         try (connection) {
-            manner.treat(connection, this);
+            behavior.treat(connection, this);
         } catch (Exception clientGone) {
-            // the client's side is what a test looks at
+            // the tests check only the client's side
         }
     }
 

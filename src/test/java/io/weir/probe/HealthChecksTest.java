@@ -72,12 +72,12 @@ class HealthChecksTest {
     }
 
     @Test
-    void a_closed_port_is_refused() {
+    void a_closed_port_fails_as_connection_refused() {
         assertFailed(checks.tcp(closedPort(), AMPLE), CheckError.CONNECTION_REFUSED, "connection refused");
     }
 
     @Test
-    void a_host_that_does_not_answer_is_a_timeout_and_no_refusal() throws Exception {
+    void a_silent_host_fails_as_a_timeout() throws Exception {
         try (ServerSocket full = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
             List<Socket> filling = fill(full);
             Endpoint place = Endpoint.of("127.0.0.1", full.getLocalPort());
@@ -88,7 +88,7 @@ class HealthChecksTest {
         }
     }
 
-    /** A server that never accepts. Once its backlog is full, the kernel drops new connections without an answer. */
+    /** Fills the server's backlog, so that the kernel silently drops new connections. */
     private static List<Socket> fill(ServerSocket listener) throws Exception {
         List<Socket> filling = new ArrayList<>();
         while (true) {
@@ -103,7 +103,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void a_link_local_target_on_an_interface_that_is_not_there_says_so() {
+    void a_link_local_target_on_a_missing_interface_fails_as_no_interface() {
         assertFailed(
                 checks.tcp(Endpoint.of("fe80::1%none0", 80), AMPLE),
                 CheckError.NO_INTERFACE,
@@ -123,7 +123,7 @@ class HealthChecksTest {
                         "HTTP 200"),
                 Arguments.of(
                         "a body without end",
-                        (FakeServer.Manner) HealthChecksTest::endlessBody,
+                        (FakeServer.Behavior) HealthChecksTest::endlessBody,
                         Optional.empty(),
                         "HTTP 200"),
                 Arguments.of("500", answering(status(500)), Optional.of(CheckError.UNEXPECTED_STATUS), "HTTP 500"),
@@ -156,9 +156,9 @@ class HealthChecksTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("httpAnswers")
-    void an_http_check_judges_the_answer(
-            String name, FakeServer.Manner manner, Optional<CheckError> error, String message) {
-        try (FakeServer server = FakeServer.of(manner)) {
+    void an_http_check_classifies_the_response(
+            String name, FakeServer.Behavior behavior, Optional<CheckError> error, String message) {
+        try (FakeServer server = FakeServer.of(behavior)) {
             CheckResult result = checks.http(server.endpoint(), "/health", AMPLE, List.of(200, 204));
             error.ifPresentOrElse(
                     expected -> assertFailed(result, expected, message), () -> assertPassed(result, message));
@@ -175,7 +175,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void a_server_that_accepts_and_says_nothing_is_a_timeout() {
+    void a_server_that_accepts_but_never_responds_times_out() {
         try (FakeServer server = FakeServer.of(FakeServer.SILENT)) {
             assertFailed(
                     checks.http(server.endpoint(), "/", SHORT, List.of(200)),
@@ -185,7 +185,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void a_server_that_dribbles_bytes_ends_with_the_time_of_the_whole_check() {
+    void a_server_that_trickles_bytes_hits_the_overall_timeout() {
         try (FakeServer server = FakeServer.of((connection, itself) -> {
             itself.readRequest(connection);
             connection.getOutputStream().write("HTTP/1.1 200 OK\r\n".getBytes(StandardCharsets.ISO_8859_1));
@@ -202,7 +202,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void the_request_names_path_and_host_and_asks_for_no_second_one() {
+    void the_request_has_the_path_the_host_and_connection_close() {
         try (FakeServer server = FakeServer.of(answering(status(200)))) {
             checks.run(new Probe(server.endpoint(), check(Type.HTTP, "/up?x=1", Optional.empty(), Optional.empty())));
             checks.run(new Probe(
@@ -229,7 +229,7 @@ class HealthChecksTest {
         "[2001:db8::9],    8443, [2001:db8::9],    2001:db8::9",
         "[2001:db8::9]:1,  8443, [2001:db8::9]:1,  2001:db8::9"
     })
-    void a_configured_host_is_sent_as_it_is_written_and_its_port_is_no_part_of_the_tls_name(
+    void a_configured_host_is_sent_verbatim_and_the_tls_name_omits_its_port(
             String host, int port, String header, String peer) {
         Probe probe =
                 new Probe(Endpoint.of("10.0.0.1", port), check(Type.HTTPS, "/", Optional.of(host), Optional.empty()));
@@ -238,7 +238,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void a_target_that_was_named_is_asked_by_its_name() {
+    void a_target_configured_by_name_is_checked_with_that_name() {
         Target named =
                 new Target(new Destination.Named("shop.example", 80, Duration.ofSeconds(30)), 100, Optional.empty());
         Endpoint usual = Endpoint.of("10.0.0.1", 80);
@@ -251,14 +251,14 @@ class HealthChecksTest {
     }
 
     @Test
-    void no_check_is_always_well() {
+    void type_none_always_passes() {
         assertPassed(
                 checks.run(new Probe(closedPort(), check(Type.NONE, "/", Optional.empty(), Optional.empty()))),
                 "not checked");
     }
 
     @Test
-    void a_certificate_counts_only_where_it_must_be_valid() throws Exception {
+    void certificates_are_validated_only_with_verify_tls() throws Exception {
         CheckError bad = CheckError.BAD_CERTIFICATE;
         assertThat(httpsError(certificates.server(), certificates.client(), "web.example", true))
                 .isEmpty();
@@ -284,7 +284,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void a_tls_server_is_told_the_name_and_no_address() {
+    void sni_is_sent_only_for_valid_host_names() {
         List<String> asked = new CopyOnWriteArrayList<>();
         try (FakeServer server = FakeServer.tls(certificates.server(), (connection, itself) -> {
             itself.readRequest(connection);
@@ -306,7 +306,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void a_server_without_tls_and_one_that_hangs_in_the_handshake_are_told_apart() {
+    void a_non_tls_server_and_a_hanging_handshake_give_different_errors() {
         try (FakeServer plain = FakeServer.of(answering(status(200) + "\r\n\r\n"));
                 FakeServer hanging = FakeServer.of(FakeServer.SILENT);
                 FakeServer rude = FakeServer.of((connection, server) ->
@@ -323,7 +323,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void checks_under_way_end_when_all_are_closed() throws Exception {
+    void close_cancels_running_checks() throws Exception {
         try (FakeServer server = FakeServer.of(FakeServer.SILENT)) {
             CompletableFuture<CheckResult> answer = checks.start(new Probe(
                     server.endpoint(),

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 /** The prober with its own thread and clock, against servers on the loopback interface. */
 class HealthProberLoopbackTest {
 
-    private final BlockingQueue<Status> told = new LinkedBlockingQueue<>();
+    private final BlockingQueue<Status> reported = new LinkedBlockingQueue<>();
 
     private final HealthProber.Sink sink = new HealthProber.Sink() {
         @Override
@@ -28,12 +28,12 @@ class HealthProberLoopbackTest {
 
         @Override
         public void changed(ProxyTarget target, HealthTrack track) {
-            told.add(track.status());
+            reported.add(track.status());
         }
     };
 
     @Test
-    void a_server_that_begins_to_hang_is_told_of_and_again_when_it_answers() throws Exception {
+    void a_server_is_reported_unhealthy_when_it_hangs_and_healthy_when_it_recovers() throws Exception {
         AtomicBoolean hangs = new AtomicBoolean();
         try (FakeServer server = FakeServer.of((connection, itself) -> (hangs.get()
                                 ? FakeServer.SILENT
@@ -43,13 +43,13 @@ class HealthProberLoopbackTest {
                 HealthProber prober = new HealthProber(sink, checks).start()) {
             ProxyTarget target = new ProxyTarget("web", server.endpoint());
             prober.setTargets(Map.of(target, new Probe(server.endpoint(), check())));
-            assertThat(told.poll(30, TimeUnit.SECONDS)).isEqualTo(Status.HEALTHY);
+            assertThat(reported.poll(30, TimeUnit.SECONDS)).isEqualTo(Status.HEALTHY);
             hangs.set(true);
-            assertThat(told.poll(30, TimeUnit.SECONDS)).isEqualTo(Status.UNHEALTHY);
+            assertThat(reported.poll(30, TimeUnit.SECONDS)).isEqualTo(Status.UNHEALTHY);
             assertThat(prober.standings().get(target).last().orElseThrow().message())
                     .startsWith("connected, but no whole answer within");
             hangs.set(false);
-            assertThat(told.poll(30, TimeUnit.SECONDS)).isEqualTo(Status.HEALTHY);
+            assertThat(reported.poll(30, TimeUnit.SECONDS)).isEqualTo(Status.HEALTHY);
         }
     }
 

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Uses a clock that the test moves, and targets that are healthy or dead as the test says. */
+/** Uses a simulated clock and simulated targets. */
 class HealthProberTest {
 
     private static final long MILLI = 1_000_000;
@@ -123,7 +123,7 @@ class HealthProberTest {
 
     @ParameterizedTest(name = "interval {0} ms, timeout {1} ms, threshold {2}")
     @CsvSource({"1000,1000,1", "1000,100,3", "2000,2000,3", "10000,3000,3", "1500,700,10"})
-    void a_death_is_told_within_interval_times_threshold_plus_timeout(int interval, int timeout, int threshold) {
+    void a_failure_is_reported_within_interval_times_threshold_plus_timeout(int interval, int timeout, int threshold) {
         Random random = new Random(interval + threshold);
         for (int round = 0; round < 40; round++) {
             World fresh = new World(random);
@@ -151,7 +151,7 @@ class HealthProberTest {
     }
 
     @Test
-    void what_this_host_could_not_ask_changes_no_status() {
+    void a_check_that_could_not_run_does_not_change_the_status() {
         world.prober.setTargets(one(check(Type.TCP, 1000, 500, 1, 1)));
         world.pass(2000);
         world.answer(TARGET, new CheckResult.NotMade("too many open files"));
@@ -161,7 +161,7 @@ class HealthProberTest {
     }
 
     @Test
-    void changed_settings_keep_the_status_and_count_by_the_new_thresholds() {
+    void changed_settings_keep_the_status_and_apply_the_new_thresholds() {
         world.prober.setTargets(one(check(Type.TCP, 1000, 500, 2, 3)));
         world.pass(5000);
         world.answer(TARGET, failed(CheckError.CONNECTION_REFUSED));
@@ -172,7 +172,7 @@ class HealthProberTest {
     }
 
     @Test
-    void an_answer_to_the_old_question_does_not_count() {
+    void the_result_of_a_check_with_outdated_settings_is_ignored() {
         world.answer(TARGET, failed(CheckError.TIMEOUT));
         world.prober.setTargets(one(check(Type.TCP, 10_000, 10_000, 1, 1)));
         world.pass(2000); // the check is under way
@@ -195,7 +195,7 @@ class HealthProberTest {
     }
 
     @Test
-    void a_target_that_is_wanted_again_begins_anew() {
+    void a_target_that_is_removed_and_added_again_starts_fresh() {
         world.answer(TARGET, failed(CheckError.TIMEOUT));
         world.prober.setTargets(one(check(Type.TCP, 1000, 1000, 1, 1)));
         world.pass(1001); // a check is under way
@@ -208,7 +208,7 @@ class HealthProberTest {
     }
 
     @Test
-    void checks_of_one_target_never_overlap_and_a_forced_one_joins_the_one_under_way() {
+    void a_forced_check_joins_the_running_check_of_the_same_target() {
         world.answer(TARGET, failed(CheckError.TIMEOUT));
         world.prober.setTargets(one(check(Type.TCP, 60_000, 60_000, 1, 1)));
         world.pass(1001);
@@ -221,7 +221,7 @@ class HealthProberTest {
     }
 
     @Test
-    void a_forced_check_counts_and_does_not_move_the_others() {
+    void a_forced_check_counts_but_does_not_shift_the_schedule() {
         world.prober.setTargets(one(check(Type.TCP, 10_000, 500, 1, 1)));
         world.pass(20_000);
         long phase = world.asked.getLast() % 10_000;
@@ -238,7 +238,7 @@ class HealthProberTest {
     }
 
     @Test
-    void what_is_checked_anew_is_told_as_if_for_the_first_time() {
+    void a_reset_target_is_reported_again_after_its_next_check() {
         world.prober.setTargets(one(check(Type.TCP, 10_000, 500, 2, 2)));
         world.pass(30_000);
         assertThat(world.statuses(TARGET)).containsExactly(Status.HEALTHY);
@@ -252,7 +252,7 @@ class HealthProberTest {
     }
 
     @Test
-    void a_check_that_began_before_a_new_result_was_asked_for_does_not_pass_for_it() {
+    void a_check_that_began_before_a_reset_cannot_mark_the_target_healthy() {
         world.prober.setTargets(one(check(Type.TCP, 10_000, 500, 2, 3)));
         world.pass(30_000);
         world.prober.checkNow(TARGET);
@@ -265,7 +265,7 @@ class HealthProberTest {
     }
 
     @Test
-    void a_new_target_is_checked_at_once_and_one_with_an_earlier_status_keeps_it_up_to_the_threshold() {
+    void a_new_target_is_checked_at_once_but_keeps_an_inherited_status_until_the_threshold() {
         world.answer(TARGET, failed(CheckError.CONNECTION_REFUSED));
         world.prober.setTargets(one(check(Type.TCP, 10_000, 500, 2, 3)), Set.of(), _ -> Status.HEALTHY);
 
@@ -278,7 +278,7 @@ class HealthProberTest {
     }
 
     @Test
-    void checks_beyond_the_limit_wait_and_none_is_left_out() {
+    void checks_beyond_the_concurrency_limit_are_queued_and_all_run() {
         int count = HealthProber.MAX_RUNNING + 100;
         Map<ProxyTarget, Probe> probes = new HashMap<>();
         for (int port = 1; port <= count; port++) {
@@ -296,7 +296,7 @@ class HealthProberTest {
     }
 
     @Test
-    void nobody_is_told_anything_after_the_end() {
+    void nothing_is_reported_after_close() {
         world.answer(TARGET, failed(CheckError.TIMEOUT));
         world.prober.setTargets(one(check(Type.TCP, 1000, 1000, 1, 1)));
         world.pass(500);

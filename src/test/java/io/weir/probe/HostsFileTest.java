@@ -75,7 +75,7 @@ class HostsFileTest {
 
         Files.writeString(path, TEXT.replace("10.0.0.1 ", "10.0.0.7 ")); // the same size
         assertThat(file.addresses("web")).hasToString("[10.0.0.7]");
-        Files.writeString(path, TEXT.replace("10.0.0.1 ", "10.0.0.8 ")); // perhaps the same time, too
+        Files.writeString(path, TEXT.replace("10.0.0.1 ", "10.0.0.8 ")); // possibly with the same timestamp too
         assertThat(file.addresses("web")).hasToString("[10.0.0.8]");
 
         Path next = directory.resolve("next");
@@ -89,7 +89,7 @@ class HostsFileTest {
     }
 
     @Test
-    void a_directory_in_its_place_and_bytes_that_are_no_text_are_no_names() throws IOException {
+    void a_directory_or_binary_garbage_does_not_break_lookups() throws IOException {
         assertThat(new HostsFile(directory).addresses("web")).isEmpty();
 
         Files.write(path, new byte[] {(byte) 0xff, (byte) 0xfe, 0, '\n', (byte) 0xc3, '\n'});
@@ -98,7 +98,7 @@ class HostsFileTest {
     }
 
     @Test
-    void names_that_are_looked_up_together_are_all_found() throws IOException {
+    void concurrent_lookups_all_succeed() throws IOException {
         Files.writeString(
                 path,
                 String.join(

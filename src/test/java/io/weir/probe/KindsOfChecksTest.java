@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Checks that send and expect, against servers on the loopback interface. {@code RealServersTest} has the real ones. */
+/** Each kind of check against fake servers on the loopback interface. {@code RealServersTest} uses real servers. */
 class KindsOfChecksTest {
 
     private List<String> program = List.of();
@@ -37,7 +37,7 @@ class KindsOfChecksTest {
         checks.close();
     }
 
-    /** The server says its first part, and each further one after a line of the check. It speaks byte by byte. */
+    /** The server sends its first part at once, and each further part after reading a line. It writes byte by byte. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             :send "ping\\n" :expect "pong"                                | ;a pong b                | true
@@ -58,7 +58,7 @@ class KindsOfChecksTest {
             :type :mysql                                                  | SSH-2.0^                 | false
             :type :postgres                                               | HTTP/1.1 400 Bad^        | false
             """)
-    void a_dialogue_passes_if_each_answer_has_what_is_expected(String keys, String speech, boolean passes) {
+    void a_dialogue_passes_only_if_every_response_matches(String keys, String speech, boolean passes) {
         try (FakeServer server = FakeServer.of((connection, _) -> {
             BufferedReader lines =
                     new BufferedReader(new InputStreamReader(connection.getInputStream(), StandardCharsets.US_ASCII));
@@ -78,7 +78,7 @@ class KindsOfChecksTest {
     }
 
     @Test
-    void a_dialogue_goes_over_tls(@TempDir Path directory) throws Exception {
+    void a_dialogue_works_over_tls(@TempDir Path directory) throws Exception {
         Certificates certificates = Certificates.selfSigned(directory, "dns:web.example");
         try (FakeServer server = FakeServer.tls(certificates.server(), FakeServer.answering("welcome"));
                 FakeServer plain = FakeServer.of(FakeServer.RESETTING)) {
@@ -104,7 +104,7 @@ class KindsOfChecksTest {
     }
 
     @Test
-    void a_udp_check_fails_by_a_refusal_and_by_silence_only_if_it_expects_an_answer() throws Exception {
+    void a_udp_check_fails_on_refusal_and_on_silence_only_if_it_expects_a_response() throws Exception {
         Endpoint place;
         try (DatagramSocket server = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
             place = Endpoint.of("127.0.0.1", server.getLocalPort());
@@ -122,7 +122,7 @@ class KindsOfChecksTest {
     }
 
     @Test
-    void a_command_gets_its_target_and_no_shell_and_ends_with_its_timeout() {
+    void a_command_gets_its_target_without_a_shell_and_is_killed_at_its_timeout() {
         Endpoint target = Endpoint.of("192.0.2.9", 81);
         String keys = ":type :command :command \"probe\"";
         program = List.of("/bin/sh", "-c", "echo $WEIR_ADDRESS $WEIR_PORT \"$0\"; exit 3", "$HOME;");

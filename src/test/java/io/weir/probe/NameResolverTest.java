@@ -14,7 +14,7 @@ class NameResolverTest {
     }
 
     @Test
-    void an_address_that_no_target_can_have_is_refused_with_the_reason_and_the_others_are_kept() {
+    void unusable_addresses_are_refused_with_a_reason_and_the_others_are_kept() {
         Result.Found found = (Result.Found) of("fe80::2", "2001:db8::1", "ff02::1", "2001:db8::1");
         assertThat(found.addresses()).containsExactly(IpAddress.parse("2001:db8::1"));
         assertThat(found.refused())
@@ -25,7 +25,7 @@ class NameResolverTest {
     }
 
     @Test
-    void a_name_with_no_other_address_has_none_and_says_why() {
+    void a_name_with_only_unusable_addresses_resolves_to_nothing() {
         assertThat(((Result.Nothing) of("fe80::2")).refused())
                 .singleElement()
                 .asString()

@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Uses a clock that the test moves, and a resolver with the test's answers. */
+/** Uses a simulated clock and a fake resolver. */
 class NameWatchTest {
 
     private static final long SECOND = 1_000_000_000;
@@ -34,7 +34,7 @@ class NameWatchTest {
 
         private final Map<String, Answer> answers = new HashMap<>();
         private final List<CompletableFuture<Answer>> held = new ArrayList<>();
-        private final List<String> told = new ArrayList<>();
+        private final List<String> reported = new ArrayList<>();
         private final List<Long> asked = new ArrayList<>();
         private boolean holding;
         private long now = 100 * SECOND;
@@ -53,12 +53,12 @@ class NameWatchTest {
 
         @Override
         public void resolved(NameStatus status) {
-            told.add("resolved " + status.host() + " " + status.addresses());
+            reported.add("resolved " + status.host() + " " + status.addresses());
         }
 
         @Override
         public void failed(NameStatus status) {
-            told.add("failed " + status.host() + " " + status.addresses() + " " + status.consecutiveFailures() + " "
+            reported.add("failed " + status.host() + " " + status.addresses() + " " + status.consecutiveFailures() + " "
                     + status.lastError().orElseThrow());
         }
 
@@ -89,13 +89,13 @@ class NameWatchTest {
     private String again(NameWatch watch, String host, Result v4, Result v6) {
         world.answers.put(host, new Answer(v4, v6));
         watch.resolveNow(host).orElseThrow();
-        return world.told.getLast();
+        return world.reported.getLast();
     }
 
     @Test
     void a_new_name_is_looked_up_at_once_in_both_families() {
         NameWatch watch = watching("web", found("10.0.0.2", "10.0.0.1"), found("2001:db8::1"));
-        assertThat(world.told).containsExactly("resolved web [10.0.0.1, 10.0.0.2, 2001:db8::1]");
+        assertThat(world.reported).containsExactly("resolved web [10.0.0.1, 10.0.0.2, 2001:db8::1]");
         assertThat(watch.firstLookup("web").orElseThrow().toCompletableFuture()).isCompleted();
         assertThat(watch.statuses().get("web").lastSuccess()).contains(Instant.ofEpochSecond(100));
         assertThat(watch.firstLookup("other")).isEmpty();
@@ -114,7 +114,7 @@ class NameWatchTest {
     }
 
     @Test
-    void whatever_fails_keeps_the_last_good_addresses_and_is_counted() {
+    void a_failed_lookup_keeps_the_last_addresses_and_is_counted() {
         NameWatch watch = watching("web", found("10.0.0.1"), NO_V6);
         assertThat(again(watch, "web", TIMEOUT, TIMEOUT))
                 .isEqualTo("failed web [10.0.0.1] 1 no DNS server answered in time");
@@ -128,17 +128,17 @@ class NameWatchTest {
     }
 
     @Test
-    void a_family_that_could_not_be_asked_for_keeps_its_addresses_and_one_that_has_none_loses_them() {
+    void a_family_keeps_its_addresses_after_a_timeout_but_not_after_an_empty_answer() {
         NameWatch watch = watching("web", found("10.0.0.1"), found("2001:db8::1"));
         assertThat(again(watch, "web", found("10.0.0.2"), TIMEOUT)).isEqualTo("resolved web [10.0.0.2, 2001:db8::1]");
         assertThat(again(watch, "web", found("10.0.0.2"), NO_V6)).isEqualTo("resolved web [10.0.0.2]");
     }
 
     @Test
-    void what_no_target_can_have_is_told_and_the_others_serve() {
+    void unusable_addresses_are_reported_and_the_others_are_used() {
         Result some = NameResolver.of(List.of(IpAddress.parse("fe80::2"), IpAddress.parse("2001:db8::1")), "none");
         NameWatch watch = watching("web", new Result.Nothing("the name has no IPv4 address"), some);
-        assertThat(world.told).containsExactly("resolved web [2001:db8::1]");
+        assertThat(world.reported).containsExactly("resolved web [2001:db8::1]");
         assertThat(watch.statuses().get("web").refused())
                 .singleElement()
                 .asString()
@@ -148,7 +148,7 @@ class NameWatchTest {
     }
 
     @Test
-    void a_start_without_an_answer_has_what_an_earlier_process_stored(@TempDir Path directory) {
+    void cached_addresses_are_used_if_dns_fails_at_startup(@TempDir Path directory) {
         Optional<Path> file = Optional.of(directory.resolve("names"));
         world.answers.put("web", new Answer(found("10.0.0.1", "10.0.0.2"), NO_V6));
         try (NameWatch first = world.watch(file)) {
@@ -162,11 +162,11 @@ class NameWatchTest {
             assertThat(second.statuses().get("web").lastSuccess()).isEmpty();
             assertThat(second.statuses().get("new").isUnresolved()).isTrue();
         }
-        assertThat(world.told).contains("failed web [10.0.0.1, 10.0.0.2] 1 no DNS server answered in time");
+        assertThat(world.reported).contains("failed web [10.0.0.1, 10.0.0.2] 1 no DNS server answered in time");
     }
 
     @Test
-    void lookups_of_one_name_never_overlap_and_a_forced_one_joins() {
+    void a_forced_lookup_joins_the_running_lookup_of_the_same_name() {
         world.holding = true;
         NameWatch watch = world.watch(Optional.empty());
         watch.setNames(Map.of("web", REFRESH));
@@ -181,19 +181,19 @@ class NameWatchTest {
     }
 
     @Test
-    void a_name_that_is_let_go_or_a_watch_that_is_closed_tells_nothing_more() {
+    void nothing_is_reported_for_a_removed_name_or_after_close() {
         world.holding = true;
         NameWatch watch = world.watch(Optional.empty());
         watch.setNames(Map.of("gone", REFRESH, "web", REFRESH));
         watch.setNames(Map.of("web", REFRESH));
         watch.close();
         world.held.forEach(lookup -> lookup.complete(new Answer(found("10.0.0.1"), NO_V6)));
-        assertThat(world.told).isEmpty();
+        assertThat(world.reported).isEmpty();
         assertThat(watch.resolveNow("web")).isEmpty();
     }
 
     @Test
-    void an_answer_for_which_the_heap_has_no_room_fails_until_another_name_has_gone() {
+    void an_answer_that_exceeds_the_memory_limit_fails_until_another_name_is_removed() {
         NameWatch watch = watching("web", found("10.0.0.1"), NO_V6);
         world.answers.put("db", new Answer(found("10.0.1.1", "10.0.1.2"), NO_V6));
         watch.setRoom(new AddressRoom(2_000, Map.of("web", 1_000L, "db", 1_000L)));

@@ -9,7 +9,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Addresses are written as their last byte; {@code -} is an answer without any. One that begins with 0 is whole. */
+/**
+ * Addresses are written as their last byte, and {@code -} is an empty answer. An answer that starts with 0 is complete.
+ */
 class NamedAddressesTest {
 
     @ParameterizedTest(name = "{0}")
@@ -28,7 +30,7 @@ class NamedAddressesTest {
                 "ten answers without it are remembered         | 1 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2    | 2 | 1",
                 "after eleven it is forgotten                  | 1 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2 | 2 | ''"
             })
-    void addresses_in_use_follow_from_the_last_answers(String why, String answers, String used, String former) {
+    void the_addresses_in_use_depend_on_the_recent_answers(String why, String answers, String used, String former) {
         NamedAddresses addresses = NamedAddresses.NONE;
         for (String answer : answers.split(", ")) {
             addresses = addresses.after(answer.equals("-") ? List.of() : addresses(answer), answer.startsWith("0 "));

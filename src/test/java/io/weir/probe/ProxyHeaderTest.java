@@ -30,7 +30,7 @@ class ProxyHeaderTest {
 
     @ParameterizedTest
     @CsvSource({"127.0.0.1, 4, 11000c", "::1, 6, 210024"})
-    void a_check_begins_with_a_header_that_names_its_own_connection(String address, int family, String kind)
+    void a_check_sends_a_header_with_the_addresses_of_its_own_connection(String address, int family, String kind)
             throws Exception {
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.ofLiteral(address));
                 HealthChecks checks = new HealthChecks()) {
@@ -90,14 +90,14 @@ class ProxyHeaderTest {
         assertThat(check.identity()).isNotEqualTo(plain.identity());
     }
 
-    /** All that came before the check ended its connection, which it may do by a reset. */
+    /** Reads once instead of until the end of the stream, because the check may close with a reset. */
     private static byte[] received(Socket check) throws IOException {
         byte[] bytes = new byte[200];
         return Arrays.copyOf(bytes, check.getInputStream().read(bytes));
     }
 
     @Test
-    void a_check_of_another_port_has_none_and_another_header_makes_another_check() {
+    void a_check_of_another_port_sends_no_header_and_the_header_version_affects_equality() {
         Endpoint target = Endpoint.of("10.0.0.1", 8080);
         HealthCheck usual = HealthCheck.DEFAULT;
         HealthCheck elsewhere = new HealthCheck(

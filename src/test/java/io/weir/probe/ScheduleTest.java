@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Uses a clock that the test moves. Times are in milliseconds. */
+/** Uses a simulated clock. Times are in milliseconds. */
 class ScheduleTest {
 
     private static final long MILLI = 1_000_000;
@@ -38,7 +38,7 @@ class ScheduleTest {
     }
 
     @Test
-    void everything_is_asked_within_the_first_second_and_evenly_over_the_interval_after() {
+    void tasks_first_run_within_a_second_and_then_spread_over_the_interval() {
         schedule.setTasks(many(1000, Duration.ofSeconds(10)), 0);
         List<Turn> turns = pass(0, 20_000);
 
@@ -55,16 +55,16 @@ class ScheduleTest {
     }
 
     @Test
-    void so_many_that_a_second_is_too_short_begin_at_two_thousand_a_second() {
+    void first_runs_are_limited_to_two_thousand_per_second() {
         schedule.setTasks(many(10_000, Duration.ofSeconds(10)), 0);
         assertThat(pass(0, 1000).stream().map(Turn::key).distinct()).hasSizeBetween(1900, 2100);
     }
 
     @Test
-    void times_do_not_drift() {
+    void run_times_do_not_drift() {
         schedule.setTasks(Map.of("a", Duration.ofMillis(1000)), 0);
         List<Long> at = new ArrayList<>();
-        for (long now = 0; now < 100_000; now += 7) { // looked at too late, up to 6 ms
+        for (long now = 0; now < 100_000; now += 7) { // polls up to 6 ms late
             if (!schedule.due(now * MILLI).isEmpty()) {
                 at.add(now);
                 schedule.done("a");
@@ -78,7 +78,7 @@ class ScheduleTest {
     }
 
     @Test
-    void what_is_under_way_is_not_due_again() {
+    void a_running_task_is_not_due_again() {
         schedule.setTasks(Map.of("a", Duration.ofMillis(1000)), 0);
         assertThat(schedule.due(1000 * MILLI)).containsExactly("a");
         assertThat(schedule.due(2000 * MILLI)).isEmpty();
@@ -88,13 +88,13 @@ class ScheduleTest {
     }
 
     @Test
-    void what_was_slept_through_is_not_made_up_for() {
+    void missed_runs_are_skipped() {
         schedule.setTasks(Map.of("a", Duration.ofMillis(1000)), 0);
         assertThat(pass(60_000, 62_000)).hasSizeBetween(2, 3);
     }
 
     @Test
-    void only_what_is_new_begins_anew() {
+    void unchanged_tasks_keep_their_phase_when_the_set_changes() {
         schedule.setTasks(Map.of("a", Duration.ofMillis(1000), "b", Duration.ofMillis(1000)), 0);
         pass(0, 2000);
         long phase = pass(2000, 4000).stream()
@@ -115,7 +115,7 @@ class ScheduleTest {
     }
 
     @Test
-    void another_interval_holds_from_now_on_and_what_is_under_way_stays_so() {
+    void a_new_interval_applies_at_once_and_a_running_task_stays_running() {
         schedule.setTasks(Map.of("a", Duration.ofMillis(60_000)), 0);
         assertThat(schedule.begin("a")).isTrue();
         schedule.setTasks(Map.of("a", Duration.ofMillis(1000)), 0);
@@ -125,7 +125,7 @@ class ScheduleTest {
     }
 
     @Test
-    void the_next_time_is_known() {
+    void next_returns_when_the_next_task_is_due() {
         assertThat(schedule.next()).isEmpty();
         schedule.setTasks(Map.of("a", Duration.ofMillis(1000)), 0);
         long next = schedule.next().orElseThrow();
@@ -134,7 +134,7 @@ class ScheduleTest {
     }
 
     @Test
-    void jitter_moves_each_time_and_loses_none() {
+    void jitter_shifts_the_runs_without_skipping_any() {
         Schedule<String> jittered = new Schedule<>(new Random(3), 0.05);
         jittered.setTasks(Map.of("a", Duration.ofMillis(1000)), 0);
         List<Long> at = new ArrayList<>();

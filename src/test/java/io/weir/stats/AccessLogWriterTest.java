@@ -41,7 +41,7 @@ class AccessLogWriterTest {
     }
 
     @Test
-    void each_end_is_a_line_and_the_rest_is_written_at_the_end() throws Exception {
+    void each_closed_connection_is_one_line_and_finish_flushes_the_rest() throws Exception {
         Path path = directory.resolve("access.log");
         AccessLogWriter writer = writer(path);
         tell(1, 2);
@@ -54,7 +54,7 @@ class AccessLogWriterTest {
     }
 
     @Test
-    void lines_wait_while_the_disk_is_full_and_those_without_room_are_counted() throws Exception {
+    void lines_are_buffered_while_the_disk_is_full_and_overflows_are_counted() throws Exception {
         Path path = directory.resolve("access.log");
         Files.createSymbolicLink(path, Path.of("/dev/full"));
         AccessLogWriter writer = writer(path);
@@ -75,7 +75,7 @@ class AccessLogWriterTest {
     }
 
     @Test
-    void lines_that_a_slow_disk_has_lost_are_reported_for_a_minute() {
+    void buffer_overflows_are_reported_for_a_minute() {
         AccessLogWriter writer = writer(directory.resolve("access.log"));
         assertThat(writer.loss(0)).isEqualTo(AccessLogLoss.NONE);
         tell(1, 2, 3, 4, 5);
@@ -85,7 +85,7 @@ class AccessLogWriterTest {
     }
 
     @Test
-    void a_directory_that_vanished_is_made_again() throws Exception {
+    void a_deleted_directory_is_recreated() throws Exception {
         Path path = directory.resolve("logs/access.log");
         AccessLogWriter writer = writer(path);
         tell(1);
@@ -98,7 +98,7 @@ class AccessLogWriterTest {
     }
 
     @Test
-    void a_path_that_cannot_be_written_loses_what_is_left_at_the_end_and_says_so() throws Exception {
+    void lines_still_unwritable_at_shutdown_are_counted_as_lost() throws Exception {
         Path path = directory.resolve("file/access.log");
         Files.writeString(directory.resolve("file"), "no directory");
         AccessLogWriter writer = writer(path);
@@ -110,7 +110,7 @@ class AccessLogWriterTest {
     }
 
     @Test
-    void whoever_moved_the_file_away_finds_a_new_one_begun() throws IOException, InterruptedException {
+    void reopen_starts_a_new_file_after_the_old_one_was_moved() throws IOException, InterruptedException {
         Path path = directory.resolve("access.log");
         AccessLogWriter writer = writer(path);
         tell(1);

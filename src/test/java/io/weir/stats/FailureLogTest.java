@@ -18,7 +18,7 @@ class FailureLogTest {
     private final FailureLog log = new FailureLog(source);
 
     @Test
-    void a_flood_of_one_kind_pushes_only_its_own_kind_out() {
+    void a_flood_of_one_kind_does_not_evict_other_kinds() {
         source.add(Failure.REFUSED, 1, Instant.EPOCH);
         IntStream.rangeClosed(2, 5000).forEach(port -> source.add(Failure.DENIED, port, Instant.ofEpochMilli(port)));
 
@@ -30,7 +30,7 @@ class FailureLogTest {
     }
 
     @Test
-    void what_was_left_out_is_told_once() {
+    void omitted_failures_are_logged_once() {
         try (Subscription<FailureLog.Entry> lines = log.subscribe(10)) {
             source.omitted = 7;
             log.logOmitted();
@@ -43,7 +43,7 @@ class FailureLogTest {
     }
 
     @Test
-    void a_failed_connection_has_the_fields_of_the_others_in_the_common_log_format() {
+    void failed_connections_use_the_same_common_log_fields_as_closed_ones() {
         source.add(Failure.UNANSWERED, 40_000, Instant.EPOCH);
 
         assertThat(LogFormat.ofFailures(AccessLog.Format.CLF, ZoneOffset.UTC)

@@ -57,7 +57,7 @@ class FlowStreamTest {
     };
 
     @Test
-    void numbers_get_their_names_and_an_end_the_time_of_the_last_packet() throws Exception {
+    void events_get_names_and_a_close_event_has_the_time_of_the_last_packet() throws Exception {
         try (FlowStream stream = new FlowStream(source, NAMES, event -> {}).start()) {
             Subscription<FlowEvent> all = stream.subscribe(10);
             Instant before = Instant.now();
@@ -72,7 +72,7 @@ class FlowStreamTest {
     }
 
     @Test
-    void a_connection_keeps_its_splice() throws Exception {
+    void an_event_keeps_the_connections_splice() throws Exception {
         try (FlowStream stream = new FlowStream(source, NAMES, event -> {}).start()) {
             Subscription<FlowEvent> all = stream.subscribe(10);
             RawEvent plain = Events.raw(4711);
@@ -84,7 +84,7 @@ class FlowStreamTest {
     }
 
     @Test
-    void a_slow_subscriber_loses_events_which_are_counted_and_holds_up_nobody() throws Exception {
+    void a_slow_subscriber_loses_events_without_delaying_others() throws Exception {
         try (FlowStream stream = new FlowStream(source, NAMES, event -> {}).start()) {
             Subscription<FlowEvent> slow = stream.subscribe(2);
             Subscription<FlowEvent> quick = stream.subscribe(1000);
@@ -107,7 +107,7 @@ class FlowStreamTest {
     }
 
     @Test
-    void a_listener_that_throws_and_a_subscription_that_ended_disturb_nobody() throws Exception {
+    void a_throwing_observer_and_a_closed_subscription_do_not_affect_others() throws Exception {
         Consumer<FlowEvent> broken = event -> {
             throw new IllegalStateException("broken");
         };

@@ -17,7 +17,7 @@ class LatenciesTest {
     }
 
     @Test
-    void a_time_is_counted_below_every_bound_that_is_not_smaller() {
+    void handshake_buckets_are_cumulative_and_include_their_bound() {
         opened(100);
         opened(101);
         opened(2_000_000);
@@ -31,7 +31,7 @@ class LatenciesTest {
     }
 
     @Test
-    void connections_that_ended_are_counted_by_how_long_they_lasted() {
+    void closed_connections_are_counted_by_duration() {
         latencies.add(Events.closed(1));
         Distribution duration = latencies.all().get(Events.TARGET).duration();
         assertThat(duration.sum()).isEqualTo(Duration.ofMillis(1234));
@@ -42,7 +42,7 @@ class LatenciesTest {
     }
 
     @Test
-    void targets_that_are_gone_are_forgotten() {
+    void removed_targets_are_forgotten() {
         opened(100);
         latencies.keep(Set.of(Events.TARGET));
         assertThat(latencies.all()).containsOnlyKeys(Events.TARGET);

@@ -26,7 +26,7 @@ class LogFormatTest {
     }
 
     @Test
-    void a_translated_source_ends_the_line_in_both_formats() {
+    void a_translated_source_is_the_last_field_in_both_formats() {
         Flow.Peer source = new Flow.Peer(IpAddress.parse("10.0.0.81"), 61001);
         Sourced<FlowEvent.Closed> closed =
                 new Sourced<>(Events.closed(4711), Optional.of(new TranslatedSource(source, false)));
@@ -45,7 +45,7 @@ class LogFormatTest {
             Optional.of(Endpoint.of("fe80::1%eth0", 53)));
 
     @Test
-    void a_line_of_json_says_who_spoke_to_whom_how_much_how_long_and_how_it_ended() {
+    void a_json_line_has_endpoints_traffic_duration_and_ending() {
         assertThat(LogFormat.json(plain(Events.closed(4711))))
                 .isEqualTo("{\"time\":\"2026-03-04T05:06:07.089Z\",\"protocol\":\"tcp\",\"client\":\"192.0.2.9:4711\","
                         + "\"vip\":\"192.0.2.80:80\",\"proxy\":\"web\",\"target\":\"10.0.0.1:8080\","
@@ -57,7 +57,7 @@ class LogFormatTest {
     }
 
     @Test
-    void a_line_of_the_common_log_format_has_its_fields_and_four_more() {
+    void a_common_log_line_has_the_standard_fields_and_four_more() {
         assertThat(LogFormat.commonLog(plain(Events.closed(4711)), ZONE))
                 .isEqualTo("192.0.2.9 - web [04/Mar/2026:00:06:07 -0500] \"TCP 192.0.2.80:80 10.0.0.1:8080\" fin 70000"
                         + " 512 6 7 1234");
@@ -68,7 +68,7 @@ class LogFormatTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"a\"b", "a\nb", "a\r\n{}", "a\\", "a\u2028b", "a b", "a\u0000", "\u00e4"})
-    void no_name_can_end_a_line_or_a_field(String hostile) throws Exception {
+    void special_characters_in_names_are_escaped(String hostile) throws Exception {
         Connection connection = new Connection(
                 Protocol.TCP,
                 Events.peer("192.0.2.9", 1),

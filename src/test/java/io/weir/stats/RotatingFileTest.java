@@ -17,7 +17,7 @@ class RotatingFileTest {
     private Path directory;
 
     @Test
-    void directories_are_made_and_lines_appended_to_what_is_there() throws IOException {
+    void directories_are_created_and_lines_are_appended() throws IOException {
         Path path = directory.resolve("a/b/access.log");
         write(path, 1000, 3, "one");
         write(path, 1000, 3, "two");
@@ -25,7 +25,7 @@ class RotatingFileTest {
     }
 
     @Test
-    void a_file_that_would_grow_too_large_is_begun_anew_and_so_many_are_kept() throws IOException {
+    void a_full_file_is_rotated_and_only_max_files_are_kept() throws IOException {
         Path path = directory.resolve("access.log");
         try (RotatingFile file = new RotatingFile(path, 10, 3)) {
             for (String line : List.of("aaaa", "bbbb", "cccc", "dddd", "eeee", "ffff", "gggg", "hhhh", "iiii")) {
@@ -39,7 +39,7 @@ class RotatingFileTest {
     }
 
     @Test
-    void a_single_file_is_emptied_when_it_is_full() throws IOException {
+    void with_one_file_a_full_file_is_emptied() throws IOException {
         Path path = directory.resolve("access.log");
         write(path, 10, 1, "aaaa");
         write(path, 10, 1, "bbbb");
@@ -49,7 +49,7 @@ class RotatingFileTest {
     }
 
     @Test
-    void a_line_that_was_not_finished_is_cut_off() throws IOException {
+    void an_incomplete_last_line_is_removed() throws IOException {
         Path path = directory.resolve("access.log");
         Files.writeString(path, "whole\nhal");
         write(path, 1000, 3, "next");
@@ -63,7 +63,7 @@ class RotatingFileTest {
     }
 
     @Test
-    void a_file_that_was_copied_and_emptied_begins_with_the_next_line() throws IOException {
+    void writing_restarts_at_the_beginning_after_copytruncate() throws IOException {
         Path path = directory.resolve("access.log");
         try (RotatingFile file = new RotatingFile(path, 1000, 3)) {
             file.append("one\n".getBytes(US_ASCII));
@@ -74,7 +74,7 @@ class RotatingFileTest {
     }
 
     @Test
-    void a_file_that_was_moved_away_or_removed_is_begun_anew() throws IOException {
+    void a_moved_or_deleted_file_is_recreated() throws IOException {
         Path path = directory.resolve("logs/access.log");
         Path moved = directory.resolve("logs/access.log-today");
         try (RotatingFile file = new RotatingFile(path, 1000, 3)) {

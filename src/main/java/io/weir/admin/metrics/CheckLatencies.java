@@ -26,7 +26,7 @@ public final class CheckLatencies {
         targets.computeIfAbsent(target, _ -> new Histogram(BOUNDS)).add(latency);
     }
 
-    /** The durations for these targets, in their order. Forgets all other targets. */
+    /** The durations for the given targets, in the same order. Discards the data of all other targets. */
     Map<ProxyTarget, Distribution> of(Set<ProxyTarget> present) {
         targets.keySet().retainAll(present);
         Map<ProxyTarget, Distribution> all = new LinkedHashMap<>();

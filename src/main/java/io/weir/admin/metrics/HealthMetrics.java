@@ -37,7 +37,7 @@ record HealthMetrics(CheckLatencies latencies) {
                 MetricTarget.LABELS);
         MetricFamily rate = page.gauge(
                 "lb_circuit_breaker_error_rate",
-                "Share of a backend's connections that failed, as its circuit breaker counts them (0 to 1).",
+                "Fraction of a backend's connections that its circuit breaker counts as failed (0 to 1).",
                 MetricTarget.LABELS);
         backends.forEach((target, backend) -> {
             List<String> labels = backend.labels();
@@ -50,7 +50,7 @@ record HealthMetrics(CheckLatencies latencies) {
         });
     }
 
-    /** A health status that the operator has forced overrides the result of the checks. */
+    /** A status forced by the operator overrides the check results. */
     private static boolean isHealthy(Snapshot snapshot, ProxyTarget target) {
         Conditions conditions = snapshot.conditions();
         boolean isChecked = snapshot.settings()

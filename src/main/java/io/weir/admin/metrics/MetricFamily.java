@@ -77,7 +77,7 @@ record MetricFamily(String name, Type type, String help, List<String> labels, Li
         return time.toNanos() / 1e9;
     }
 
-    /** About what its samples take of the heap. */
+    /** Estimates the heap size of the samples. */
     long bytes() {
         return samples.size() * (type == Type.HISTOGRAM ? 600L : 150L);
     }

@@ -35,7 +35,7 @@ public final class Metrics {
             return contentType;
         }
 
-        /** The format for an {@code Accept} header; null if the request has none. */
+        /** Chooses the format for an {@code Accept} header, which is null if the request has none. */
         static Format of(@Nullable String accept) {
             return TextFormat.chooseContentType(accept).equals(OPEN_METRICS.contentType) ? OPEN_METRICS : PROMETHEUS;
         }
@@ -51,14 +51,14 @@ public final class Metrics {
 
     /**
      * @param snapshots supplies the engine's latest snapshot
-     * @param answers how long targets take to answer a handshake
-     * @param resolved whether the last lookup of a host name found addresses; empty if the name is not looked up again
+     * @param answers the handshake latencies of targets
+     * @param resolved whether the last lookup of a host name found addresses; empty if the name is not refreshed
      * @param reloads the results of reloads
-     * @param vips the VRRP roles of this node, by VRRP instance
-     * @param refusedCalls the number of requests that the admin API refused because of their caller, by reason
-     * @param outages what is wrong at present
+     * @param vips this node's role in each VRRP instance
+     * @param refusedCalls the number of denied admin API requests, by reason
+     * @param outages the current problems
      * @param cluster supplies the status of the cluster
-     * @param version the version of the program
+     * @param version Weir's version
      */
     public Metrics(
             Supplier<Snapshot> snapshots,
@@ -85,7 +85,7 @@ public final class Metrics {
         bgp = status;
     }
 
-    /** All metrics as text. For one caller at a time; others wait. */
+    /** All metrics as text. Concurrent callers are served one at a time. */
     public String text(Format format) {
         return MetricsText.of(families(), format);
     }
@@ -96,8 +96,8 @@ public final class Metrics {
     }
 
     /**
-     * All families; some may have no sample. The order matters: {@link MonotonicCounts} needs its readings in the order in which
-     * they are published, so this method is synchronized.
+     * All families, including those without samples. Synchronized, because {@link MonotonicCounts} needs its readings
+     * in the order in which they are published.
      */
     synchronized List<MetricFamily> families() {
         Snapshot snapshot = snapshots.get();

@@ -13,7 +13,7 @@ final class MetricsCollector extends Collector implements Collector.Describable 
 
     private final Supplier<List<MetricFamily>> families;
 
-    /** @param families reads all families again; some may have no sample */
+    /** @param families reads all families, including those without samples */
     MetricsCollector(Supplier<List<MetricFamily>> families) {
         this.families = families;
     }
@@ -23,7 +23,10 @@ final class MetricsCollector extends Collector implements Collector.Describable 
         return converted().filter(family -> !family.samples.isEmpty()).toList();
     }
 
-    /** Includes families without a sample. A registry asks for the names only once, and a filtered scrape finds only these. */
+    /**
+     * Includes families without samples, because a registry asks for the names only once and a filtered scrape finds no
+     * others.
+     */
     @Override
     public List<MetricFamilySamples> describe() {
         return converted().toList();

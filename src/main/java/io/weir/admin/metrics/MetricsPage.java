@@ -28,8 +28,8 @@ final class MetricsPage extends Handler.Abstract {
 
     private static final Logger LOG = LoggerFactory.getLogger(MetricsPage.class);
 
-    /** As long as Prometheus waits by default. */
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    /** The default scrape timeout of Prometheus. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private final String path;
     private final Metrics metrics;
@@ -54,7 +54,7 @@ final class MetricsPage extends Handler.Abstract {
         } else {
             Format format = Format.of(request.getHeaders().get(HttpHeader.ACCEPT));
             try {
-                Reading reading = read(System.nanoTime() + PATIENCE.toNanos());
+                Reading reading = read(System.nanoTime() + TIMEOUT.toNanos());
                 try (HeapShare.Lease _ = reading.lease()) {
                     send(reading.families(), format, response, callback);
                 }
@@ -66,7 +66,9 @@ final class MetricsPage extends Handler.Abstract {
         return true;
     }
 
-    /** Waits for room under the lock, so that only one reading is ever outside the share. */
+    /**
+     * Waits for heap space while holding the lock, so that at most one reading is not accounted for in the heap share.
+     */
     private synchronized Reading read(long deadlineNanos) {
         if (deadlineNanos - System.nanoTime() > 0) {
             List<MetricFamily> families = metrics.families();
@@ -78,7 +80,7 @@ final class MetricsPage extends Handler.Abstract {
             }
         }
         throw new IllegalStateException(
-                "other scrapes have taken their share of the heap for " + PATIENCE.toSeconds() + " s; " + Heap.ADVICE);
+                "other scrapes have taken their share of the heap for " + TIMEOUT.toSeconds() + " s; " + Heap.ADVICE);
     }
 
     private static void send(List<MetricFamily> families, Format format, Response response, Callback callback) {
@@ -99,7 +101,7 @@ final class MetricsPage extends Handler.Abstract {
             response.getHeaders().put(HttpHeader.CONTENT_TYPE, format.contentType());
             response.getHeaders().put(HttpHeader.CONNECTION, "close");
             if (response.getRequest().getConnectionMetaData().getHttpVersion() == HttpVersion.HTTP_1_1) {
-                // Without chunks, a page that was cut off would look like a whole one with fewer targets.
+                // Without chunked encoding, a truncated page would look like a complete one with fewer targets.
                 response.getHeaders().put(HttpHeader.TRANSFER_ENCODING, "chunked");
             }
         }

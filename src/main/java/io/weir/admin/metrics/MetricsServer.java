@@ -23,10 +23,10 @@ public final class MetricsServer implements AutoCloseable {
 
     private static final int CONNECTIONS = 32;
 
-    /** One for each scrape that is being sent, and two for the sockets. Idle threads end. */
+    /** One thread for each scrape in progress, and two for the sockets. Idle threads exit. */
     private static final int THREADS = CONNECTIONS + 2;
 
-    /** A connection that is sent this much within its time gets the time again. */
+    /** A connection's timeout is extended if it transferred this many bytes since the last check. */
     private static final long PROGRESS_BYTES = 8 << 20;
 
     private final Server server;
@@ -56,8 +56,8 @@ public final class MetricsServer implements AutoCloseable {
     }
 
     /**
-     * Closes each connection after a fixed time, unless a large page is well on its way. Otherwise clients that send or read very
-     * slowly could occupy all connections.
+     * Closes each connection after a fixed time, unless a large page is making progress. Otherwise very slow clients
+     * could occupy all connections.
      */
     private record Lifetime(Server server, Duration timeout) implements Connection.Listener {
 

@@ -33,7 +33,10 @@ final class MetricsText {
     private final StringBuilder written = new StringBuilder();
     private final Map<Duration, String> bounds = new HashMap<>();
 
-    /** Whether no label value so far had a character to escape or outside ASCII. Such text is copied, which is several times as fast as encoding it. */
+    /**
+     * Whether all label values so far were plain ASCII. Such text can be copied, which is several times faster than
+     * encoding it.
+     */
     private boolean isPlain = true;
 
     private MetricsText(Format format, Consumer<byte[]> parts) {
@@ -41,7 +44,7 @@ final class MetricsText {
         this.parts = parts;
     }
 
-    /** The families that have a sample, as one text. */
+    /** Formats the families that have samples as one string. */
     static String of(List<MetricFamily> families, Format format) {
         ByteArrayOutputStream whole = new ByteArrayOutputStream();
         whole.writeBytes(write(families, format, whole::writeBytes));
@@ -49,10 +52,10 @@ final class MetricsText {
     }
 
     /**
-     * Writes the families that have a sample in parts of UTF-8, because a text can have hundreds of megabytes.
+     * Writes the families that have samples as chunks of UTF-8, because the page can be hundreds of megabytes.
      *
-     * @param parts receives all parts but the last
-     * @return the last part
+     * @param parts receives all chunks except the last
+     * @return the last chunk
      */
     static byte[] write(List<MetricFamily> families, Format format, Consumer<byte[]> parts) {
         MetricsText page = new MetricsText(format, parts);
@@ -67,7 +70,7 @@ final class MetricsText {
         return part;
     }
 
-    /** In OpenMetrics, the family of a counter has no {@code _total}, but its samples do. */
+    /** In OpenMetrics, a counter's family name has no {@code _total} suffix, but its samples do. */
     private void add(MetricFamily family) {
         String name = family.name();
         String published = family.type() == Type.COUNTER && format == Format.OPEN_METRICS
@@ -98,7 +101,7 @@ final class MetricsText {
                 : type.name().toLowerCase(Locale.ROOT);
     }
 
-    /** The result is valid until the next call. */
+    /** Formats the labels into a shared buffer, which is valid until the next call. */
     private StringBuilder written(List<String> labels, List<String> values) {
         written.setLength(0);
         for (int i = 0; i < values.size(); i++) {

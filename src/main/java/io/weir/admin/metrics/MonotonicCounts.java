@@ -4,12 +4,12 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Keeps published counters from decreasing. The data path counts a target under an index, and starts again at 0 when the target
- * gets a new index. The last values under the old index stay in the sum. If one number of a row decreases, the whole row has
- * started again.
+ * Keeps published counters from decreasing. The data path counts a target under an index, and restarts at 0 when the
+ * target gets a new index. The last values of the old index are carried into the sum. If any value of a row decreases,
+ * the whole row is treated as reset.
  *
- * @param <K> what a counter is published for, for example a target
- * @param <S> where the data path counts it; there can be several places at a time
+ * @param <K> the key of a published counter, for example a target
+ * @param <S> the data path's slot for the counter; a key can have several slots at once
  */
 final class MonotonicCounts<K, S> {
 
@@ -20,14 +20,14 @@ final class MonotonicCounts<K, S> {
     private final Map<K, Account<S>> accounts = new LinkedHashMap<>();
     private final LinkedHashMap<K, long[]> gone = new LinkedHashMap<>();
 
-    /** @param numbers how many numbers a row has */
+    /** @param numbers the number of values in a row */
     MonotonicCounts(int numbers) {
         this.numbers = numbers;
     }
 
     /**
-     * @param carried the sum of the places that no longer count
-     * @param last the last row of each present place
+     * @param carried the sum of the slots that were removed or reset
+     * @param last the last row of each current slot
      */
     private record Account<S>(long[] carried, Map<S, long[]> last) {
 
@@ -50,7 +50,7 @@ final class MonotonicCounts<K, S> {
     }
 
     /**
-     * @param now the present rows, by key and place
+     * @param now the current rows, by key and slot
      * @return the row to publish for each key
      */
     Map<K, long[]> settle(Map<K, Map<S, long[]>> now) {

@@ -18,7 +18,7 @@ public final class ReloadCounts {
         UNCHANGED,
         /** The new configuration was not valid. The old one stays in force. */
         REFUSED,
-        /** The data path or a port could not be changed. The old configuration is in force again. */
+        /** The data path or a listener could not be changed. The old configuration was restored. */
         FAILED;
 
         /** The name in metrics and in the reload record. */
@@ -35,7 +35,7 @@ public final class ReloadCounts {
     private Optional<String> failure = Optional.empty();
     private double lastGoodAt;
 
-    /** @param startedAt when the node was started with its first configuration, in seconds of Unix time */
+    /** @param startedAt the node's start time, in seconds of Unix time */
     public ReloadCounts(double startedAt) {
         this.lastGoodAt = startedAt;
     }
@@ -47,7 +47,7 @@ public final class ReloadCounts {
         lastGoodAt = at;
     }
 
-    /** @param reasons at least one */
+    /** @param reasons the error messages; at least one */
     public synchronized void failed(Result result, List<String> reasons) {
         counts.merge(result, 1L, Long::sum);
         failure = Optional.of("the last reload failed, and what ran before goes on: "

@@ -145,14 +145,17 @@ final class TrafficMetrics {
         }
     }
 
-    /** These maps are kept from scrape to scrape, and nearly all have one entry, for which a HashMap is five times too large. */
+    /**
+     * Returns a compact immutable map. These maps are kept between scrapes and nearly all have one entry, for which a
+     * HashMap is five times too large.
+     */
     private static <S> Map<S, long[]> union(Map<S, long[]> earlier, Map<S, long[]> later) {
         Map<S, long[]> union = new HashMap<>(earlier);
         union.putAll(later);
         return Map.copyOf(union);
     }
 
-    /** The proxy and the target that a place counts for; empty if one of them is no longer known. */
+    /** The proxy and target of a counter slot; empty if either no longer exists. */
     private static Optional<ProxyTarget> target(Place place, Snapshot snapshot, Map<Integer, Endpoint> targets) {
         return Optional.ofNullable(snapshot.proxyNames().get(place.proxy()))
                 .flatMap(proxy -> Optional.ofNullable(targets.get(place.target()))

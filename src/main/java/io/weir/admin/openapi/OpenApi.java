@@ -25,7 +25,11 @@ public final class OpenApi {
         schemas = new Schemas(configuration);
     }
 
-    /** @param configuration {@link io.weir.admin.ConfigCodec#schemas} */
+    /**
+     * Builds the document.
+     *
+     * @param configuration the result of {@link io.weir.admin.ConfigCodec#schemas}
+     */
     public static ObjectNode of(List<Route> routes, Map<String, Object> configuration, String version) {
         return new OpenApi(configuration).document(routes, version);
     }
@@ -38,7 +42,7 @@ public final class OpenApi {
                 .put("version", version)
                 .put(
                         "description",
-                        "Every answer from 400 on has the shape Error. Keys are those of the configuration file.")
+                        "Every response with status 400 or higher has the schema Error. Keys are named as in the configuration file.")
                 .putObject("license")
                 .put("name", "Apache-2.0")
                 .put("identifier", "Apache-2.0");
@@ -49,9 +53,7 @@ public final class OpenApi {
         JsonNode error = schemas.of(Shape.of(ErrorView.class));
         ObjectNode components = document.putObject("components");
         components.set("schemas", schemas.components());
-        components
-                .putObject("responses")
-                .set("Error", response("What was refused, and why", error, "application/json"));
+        components.putObject("responses").set("Error", response("The request failed", error, "application/json"));
         ObjectNode keys = components.putObject("securitySchemes");
         keys.putObject("key").put("type", "apiKey").put("in", "header").put("name", "X-API-Key");
         keys.putObject("bearer").put("type", "http").put("scheme", "bearer");
@@ -86,7 +88,7 @@ public final class OpenApi {
         });
         ObjectNode responses = operation.putObject("responses");
         String type = route.response() instanceof Shape.Events ? "text/event-stream" : "application/json";
-        responses.set(String.valueOf(route.status()), response("Done", schemas.of(route.response()), type));
+        responses.set(String.valueOf(route.status()), response("Success", schemas.of(route.response()), type));
         responses.putObject("default").put("$ref", "#/components/responses/Error");
         if (route.access() == Access.ANYONE) {
             operation.putArray("security");
@@ -118,7 +120,7 @@ public final class OpenApi {
         return response;
     }
 
-    /** {@code DELETE /api/v1/proxies/{name}} is {@code deleteProxiesName}. */
+    /** The operation id. For example, {@code DELETE /api/v1/proxies/{name}} becomes {@code deleteProxiesName}. */
     private static String name(Route route) {
         String path = route.path().startsWith(Route.API)
                 ? route.path().substring(Route.API.length())

@@ -31,7 +31,7 @@ final class Schemas {
     private static final PropertyNamingStrategies.KebabCaseStrategy KEBAB =
             new PropertyNamingStrategies.KebabCaseStrategy();
 
-    /** Parts of the configuration, and bodies of requests that no view describes. */
+    /** The explicitly written schemas: parts of the configuration, and request bodies that have no view record. */
     private final ObjectNode written = requests();
 
     private final Map<String, JsonNode> components = new TreeMap<>();
@@ -44,7 +44,7 @@ final class Schemas {
 
     private static ObjectNode requests() {
         try (InputStream resource = Objects.requireNonNull(
-                Schemas.class.getResourceAsStream("request-schemas.json"), "is packed with it")) {
+                Schemas.class.getResourceAsStream("request-schemas.json"), "missing resource request-schemas.json")) {
             return new ObjectMapper().readValue(resource, ObjectNode.class);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -101,7 +101,7 @@ final class Schemas {
         if (plain.isRecord()) {
             return named(plain);
         }
-        throw new IllegalArgumentException("views have no " + plain);
+        throw new IllegalArgumentException("unsupported type in a view: " + plain);
     }
 
     private ObjectNode generic(ParameterizedType type) {
@@ -118,7 +118,7 @@ final class Schemas {
             either.putArray("anyOf").add(of(arguments[0])).add(type("null"));
             return either;
         }
-        throw new IllegalArgumentException("views have no " + type);
+        throw new IllegalArgumentException("unsupported type in a view: " + type);
     }
 
     private ObjectNode named(Class<?> view) {

@@ -5,21 +5,21 @@ import io.weir.model.ControlPlane.Algorithm;
 import io.weir.model.ControlPlane.LoadBalancing;
 import java.util.List;
 
-/** The load-balancing algorithm and the statistics of connections. */
+/** Routes for the load-balancing algorithm and for switching connection statistics on or off. */
 record BalanceRoutes(ManagedNode node) {
 
     /** @param weighted whether least-connections multiplies by the configured weight */
     record LoadBalancingView(Algorithm algorithm, boolean weighted, long updateIntervalMs) {}
 
-    /** @param enabled whether flow events and totals of each connection are kept */
+    /** @param enabled whether flow events and per-connection totals are recorded */
     record StatisticsView(boolean enabled) {}
 
     List<Route> routes() {
         return List.of(
-                Route.get("lb", "How targets are chosen").returns(LoadBalancingView.class, _ -> view()),
-                Route.post("lb/update", "Changes nothing: least connections always compares the present connections")
+                Route.get("lb", "Get the load-balancing settings").returns(LoadBalancingView.class, _ -> view()),
+                Route.post("lb/update", "No effect: least connections always uses current counts")
                         .returns(LoadBalancingView.class, _ -> view()),
-                Route.put("statistics", "Keep statistics of every connection, or stop it")
+                Route.put("statistics", "Enable or disable per-connection statistics")
                         .takes(Shape.of(StatisticsView.class))
                         .returns(StatisticsView.class, this::enable));
     }

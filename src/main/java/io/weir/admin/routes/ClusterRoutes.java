@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** The cluster. */
+/** Routes for cluster status, membership and synchronization. */
 record ClusterRoutes(ManagedNode node, Cluster cluster) {
 
     private static final List<String> FACTS =
@@ -29,23 +29,21 @@ record ClusterRoutes(ManagedNode node, Cluster cluster) {
 
     List<Route> routes() {
         return List.of(
-                Route.get("cluster/status", "How the node stands among its peers")
+                Route.get("cluster/status", "Get the cluster status")
                         .returns(ClusterView.class, _ -> ClusterViews.status(cluster)),
-                Route.get("cluster/nodes", "All nodes of the cluster, by id")
+                Route.get("cluster/nodes", "List the cluster's nodes by id")
                         .answers(new Shape.MapOf(Shape.of(ClusterNodeView.class)))
                         .by(request -> RouteResponse.ok(ClusterViews.nodes(cluster))),
                 Route.delete(
                                 "cluster/nodes/{node}",
                                 "Forget a node that is dead or has left, on this node and its running peers")
-                        .with("node", "its name or id")
+                        .with("node", "the node's name or id")
                         .by(this::forget),
-                Route.get("cluster/sync", "Whether facts and connections of the peers are known here")
+                Route.get("cluster/sync", "Get the synchronization state of each peer")
                         .returns(ClusterSyncView.class, _ -> ClusterViews.sync(cluster.status())),
-                Route.post(
-                                "cluster/sync",
-                                "Exchange facts and compare connections with all peers now, and wait until all agree")
+                Route.post("cluster/sync", "Synchronize with all peers now, and wait for the result")
                         .by(request -> RouteResponse.ok(done(cluster.synchronise(), dead()))),
-                Route.post("cluster/broadcast", "Say something about a target to all nodes, whatever their checks find")
+                Route.post("cluster/broadcast", "Set a target's state on all nodes, overriding their checks")
                         .takes(Shape.config("FactRequest"))
                         .by(this::broadcast));
     }
@@ -53,7 +51,7 @@ record ClusterRoutes(ManagedNode node, Cluster cluster) {
     private RouteResponse forget(Request request) {
         String name = request.path("node");
         List<ClusterNode> named = cluster.status().nodes().stream()
-                // A replacement has the same host name, and both are then shown with their ids.
+                // A replacement node has the same host name as the old one, so both are shown with their ids.
                 .filter(one -> one.node().name().equals(name)
                         || Set.of(name, name + " (" + one.node() + ")").contains(cluster.nameOf(one.node())))
                 .toList();
@@ -108,7 +106,7 @@ record ClusterRoutes(ManagedNode node, Cluster cluster) {
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    /** @param dead dead nodes, whether or not they were asked */
+    /** @param dead the dead nodes, whether or not they took part in the synchronization */
     private RouteResponse.Done done(SyncResult result, Set<NodeId> dead) {
         List<String> parts = new ArrayList<>();
         if (result.isAlone()) {

@@ -10,21 +10,23 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The whole configuration. */
+/** Routes that read, reload or replace the whole configuration. */
 public final class ConfigRoutes {
 
     private static final String DRY_RUN = "dry-run";
 
     private final ManagedNode node;
 
-    /** @param changes the changes, or those that a reload would make */
+    /** @param changes the changes made, or in a dry run the changes that would be made */
     public record ReloadView(boolean success, String message, List<ChangeView> changes) {}
 
     /**
-     * @param path of the value; list elements by name
-     * @param before as in the file; null: added
-     * @param after as in the file; null: removed
-     * @param needsRestart whether it takes effect only after a restart
+     * One difference between two configurations.
+     *
+     * @param path the location of the value; list elements are identified by name
+     * @param before the old value in file syntax; null if it was added
+     * @param after the new value in file syntax; null if it was removed
+     * @param needsRestart whether the change takes effect only after a restart
      */
     public record ChangeView(String path, Optional<String> before, Optional<String> after, boolean needsRestart) {
 
@@ -39,7 +41,7 @@ public final class ConfigRoutes {
 
     List<Route> routes() {
         List<Route> routes = new ArrayList<>();
-        routes.add(Route.get("config", "What is configured now, under the keys of the file; without secrets")
+        routes.add(Route.get("config", "Get the running configuration, without secrets")
                 .answers(Shape.config("Configuration"))
                 .by(request -> RouteResponse.ok(new ApiJson.Tree(
                         request.may(Route.Access.WRITE)
@@ -51,15 +53,15 @@ public final class ConfigRoutes {
 
     private static List<Route> of(ManagedNode.Reload reload) {
         return List.of(
-                Route.post("reload", "Read the configuration file again and apply it, whole or not at all")
-                        .query(DRY_RUN, "only say what would change", boolean.class)
+                Route.post("reload", "Reload the configuration file atomically")
+                        .query(DRY_RUN, "only report what would change", boolean.class)
                         .answers(Shape.of(ReloadView.class))
                         .by(request -> {
                             request.admitReload();
                             return answer(reload.file(request.flag(DRY_RUN)));
                         }),
-                Route.post("config", "Apply a whole configuration, as GET prints it, until the file is read again")
-                        .query(DRY_RUN, "only say what would change", boolean.class)
+                Route.post("config", "Apply a configuration in the format of GET, until the next reload")
+                        .query(DRY_RUN, "only report what would change", boolean.class)
                         .takes(Shape.config("Configuration"))
                         .answers(Shape.of(ReloadView.class))
                         .by(request -> {

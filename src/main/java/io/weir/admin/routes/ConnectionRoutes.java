@@ -28,20 +28,23 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The connections in the flow table. An answer may walk the whole table, so only one request is handled at a time. */
+/** Routes for the connections in the flow table. A request may scan the whole table, so only one runs at a time. */
 public record ConnectionRoutes(ManagedNode node) {
 
     private static final int PAGE = 100;
     private static final int LARGEST_PAGE = 1000;
 
     /**
-     * @param proxy null if it was removed
-     * @param target null if it was removed
-     * @param source the address and port that the target sees; null if they are the client's
-     * @param helloRead whether it came through a listener with SNI routes
-     * @param sniRoute null if it took none, began on another node, or no proxy has that route any more
-     * @param packetsForward from client to target; null without statistics
-     * @param packetsReverse from target to client
+     * One connection.
+     *
+     * @param proxy the proxy's name; null if the proxy was removed
+     * @param target the target's address; null if the target was removed
+     * @param source the source address and port that the target sees; null if they are the client's
+     * @param helloRead whether the connection came through a listener with SNI routes
+     * @param sniRoute the matched SNI route; null if none matched, the connection began on another node, or the route
+     *     was removed
+     * @param packetsForward packets from client to target; null without statistics
+     * @param packetsReverse packets from target to client; null without statistics
      */
     public record ConnectionView(
             Protocol protocol,
@@ -60,16 +63,23 @@ public record ConnectionRoutes(ManagedNode node) {
             Optional<Long> packetsReverse,
             Optional<Long> bytesReverse) {}
 
-    /** @param next value of {@code ?after} for the next page; null: this is the last one. It is written first, so that a caller can ask for that page before it has parsed this one. */
+    /**
+     * One page of connections.
+     *
+     * @param next the value of {@code ?after} for the next page; null on the last page. It is written first, so that a
+     *     caller can request the next page while it parses this one.
+     */
     @JsonPropertyOrder("next")
     public record PageView(List<ConnectionView> connections, Optional<String> next) {}
 
     /**
-     * @param proxy null if it was removed
-     * @param target null if none was chosen
-     * @param failure as in {@code lb_failed_connections_total}
-     * @param reason of the data path, where that says more; {@code retried} if the connection was offered to another target
-     * @param pending whether the handshake is still waiting, and so not counted yet
+     * One failed connection.
+     *
+     * @param proxy the proxy's name; null if the proxy was removed
+     * @param target the target's address; null if none was chosen
+     * @param failure the kind of failure, as in {@code lb_failed_connections_total}
+     * @param reason the data path's more specific reason, if any; {@code retried} if another target was tried
+     * @param pending whether the handshake is still waiting, and is therefore not counted yet
      */
     public record FailedView(
             String time,
@@ -98,7 +108,10 @@ public record ConnectionRoutes(ManagedNode node) {
         }
     }
 
-    /** @param omitted failed connections of all proxies that were only counted since the node started, because too many came in one second */
+    /**
+     * @param omitted how many failed connections since the node's start were counted but not listed because of the rate
+     *     limit
+     */
     public record FailuresView(List<FailedView> connections, long omitted) {}
 
     public record CountView(long count) {}
@@ -120,33 +133,31 @@ public record ConnectionRoutes(ManagedNode node) {
 
     List<Route> routes() {
         return List.of(
-                filtered(Route.get("connections", "Connections, a page at a time"))
-                        .query("limit", "1 to " + LARGEST_PAGE + ", " + PAGE + " without it", int.class)
-                        .query("after", "next of the page before")
+                filtered(Route.get("connections", "List connections, one page at a time"))
+                        .query("limit", "1 to " + LARGEST_PAGE + "; default " + PAGE, int.class)
+                        .query("after", "the value of next from the previous page")
                         .returns(PageView.class, this::page),
-                filtered(Route.delete("connections", "End connections: their next packets are those of none"))
-                        .query("all", "true: without any filter", boolean.class)
+                filtered(Route.delete("connections", "End the matching connections"))
+                        .query("all", "must be true if no filter is given", boolean.class)
                         .returns(EndedView.class, this::end),
-                filtered(Route.get(
-                                "connections/failed",
-                                "The latest connections that did not come about, the newest first"))
-                        .query("limit", "1 to " + LARGEST_PAGE + ", " + PAGE + " without it", int.class)
+                filtered(Route.get("connections/failed", "List recent failed connections, newest first"))
+                        .query("limit", "1 to " + LARGEST_PAGE + "; default " + PAGE, int.class)
                         .returns(FailuresView.class, this::failed),
-                filtered(Route.get("connections/count", "The number of connections, including closing ones"))
+                filtered(Route.get("connections/count", "Count connections, including closing ones"))
                         .returns(
                                 CountView.class,
                                 request -> new CountView(totals(request).connections())),
-                filtered(Route.get("connections/stats", "Connections by state, and their traffic"))
+                filtered(Route.get("connections/stats", "Get connection counts by state, and their traffic"))
                         .returns(ConnectionStatsView.class, request -> view(totals(request))));
     }
 
     private static Route filtered(Route route) {
         return (route.access() == Access.READ ? route.needs(Access.CLIENTS) : route)
-                .query("proxy", "only of this proxy")
-                .query("target", "only to this target, as in 10.0.0.1:8080, or 10.0.0.1 for all ports")
-                .query("client", "only of clients in this prefix")
+                .query("proxy", "filter by proxy")
+                .query("target", "filter by target, as in 10.0.0.1:8080, or 10.0.0.1 for all ports")
+                .query("client", "filter by client prefix")
                 .query("protocol", "tcp or udp", Protocol.class)
-                .query("state", "only in this state", Flow.State.class);
+                .query("state", "filter by state", Flow.State.class);
     }
 
     private ConnectionFilter filter(Request request) {

@@ -26,17 +26,19 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** What the data path would do with a connection, and what it does with packets. */
+/** Routes that explain how a connection would be handled, and that trace packets. */
 public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
 
     private static final Duration POLL = Duration.ofMillis(25);
-    /** Only a write shows that the reader has died. */
+    /** A heartbeat is needed because only a write detects a disconnected reader. */
     private static final int POLLS_TO_HEARTBEAT = 10;
 
     /**
-     * @param text addresses, ports and flags
+     * A captured frame.
+     *
+     * @param text a summary of addresses, ports and flags
      * @param head the first bytes of the Ethernet frame, in base64
-     * @param length of the whole frame
+     * @param length the length of the whole frame
      */
     public record FrameView(String text, String head, int length, boolean icmp) {
 
@@ -46,9 +48,11 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
     }
 
     /**
+     * A traced packet.
+     *
      * @param hook {@code xdp}, {@code tc} or {@code egress}
-     * @param verdict this and the reason as in {@code lb_verdicts_total}
-     * @param out null if it was dropped
+     * @param verdict the verdict, named as in {@code lb_verdicts_total}, like the reason
+     * @param out the outgoing frame; null if the packet was dropped
      */
     public record PacketView(
             String time,
@@ -79,21 +83,19 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
 
     List<Route> routes() {
         return List.of(
-                Route.get("explain", "What would happen to a connection now, and why; it changes nothing")
+                Route.get("explain", "Explain how a connection would be handled now")
                         .needs(Route.Access.CLIENTS)
                         .query("client", "an address, with or without a port")
-                        .query("vip", "the address and port that it calls")
-                        .query("udp", "true: it is UDP", boolean.class)
-                        .query("sni", "the server name of its TLS hello")
+                        .query("vip", "the address and port that the client connects to")
+                        .query("udp", "true for UDP", boolean.class)
+                        .query("sni", "the server name in the TLS hello")
                         .returns(
                                 Explanation.class,
                                 request -> node.diagnosis().explain(question(request), node.cluster()::nameOf)),
-                Route.post(
-                                "trace",
-                                "Packets as they pass, as server-sent events; an event 'omitted' counts those that were left out")
-                        .query("client", "only of clients in this prefix")
-                        .query("proxy", "only of this proxy")
-                        .query("target", "only of this target, with or without a port")
+                Route.post("trace", "Trace packets as server-sent events; the event 'omitted' counts skipped packets")
+                        .query("client", "filter by client prefix")
+                        .query("proxy", "filter by proxy")
+                        .query("target", "filter by target, with or without a port")
                         .answers(new Shape.Events(Shape.of(PacketView.class)))
                         .by(this::trace));
     }
@@ -134,7 +136,7 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
                 response.setHeader("X-Accel-Buffering", "no");
                 pump(trace, () -> number.get().equals(filter.proxy()), response.getOutputStream());
             } catch (IOException gone) {
-                // The reader has ended, which ends the trace.
+                // The reader disconnected, which ends the trace.
             } catch (InterruptedException stopped) {
                 Thread.currentThread().interrupt();
             }
@@ -151,11 +153,11 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
         }
     }
 
-    /** @param hasProxy whether the filter's proxy is still there, because a new one of its name gets another number */
+    /** @param hasProxy whether the filter's proxy still exists; a new proxy with the same name gets another number */
     private void pump(Inspection.Trace trace, BooleanSupplier hasProxy, OutputStream out)
             throws IOException, InterruptedException {
-        BooleanSupplier mayGoOn = events.admitted();
-        for (int polls = 0; mayGoOn.getAsBoolean() && hasProxy.getAsBoolean(); polls++) {
+        BooleanSupplier isAuthorized = events.admitted();
+        for (int polls = 0; isAuthorized.getAsBoolean() && hasProxy.getAsBoolean(); polls++) {
             StringBuilder text = new StringBuilder();
             trace.read().forEach(packet -> text.append(EventStreams.event("packet", PacketView.of(packet))));
             if (polls % POLLS_TO_HEARTBEAT == 0) {

@@ -34,9 +34,9 @@ import java.util.function.BooleanSupplier;
 public final class EventStreams implements AutoCloseable {
 
     private static final int STREAMS = 32;
-    private static final int WAITING = 1024;
+    private static final int QUEUE_SIZE = 1024;
     private static final int BATCH = 256;
-    private static final Duration LOOK = Duration.ofMillis(100);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
     private static final Duration HEARTBEAT = Duration.ofSeconds(10);
 
     private final ManagedNode node;
@@ -63,18 +63,18 @@ public final class EventStreams implements AutoCloseable {
 
     List<Route> routes() {
         return List.of(
-                Route.get("events/recent", "The latest events but weights and connections, the newest first")
+                Route.get("events/recent", "List recent events, newest first, except weights and connections")
                         .returnsList(EventView.class, _ -> recent.latest()),
-                Route.get("events", "What becomes otherwise from now on, as server-sent events")
+                Route.get("events", "Stream changes as server-sent events")
                         .query(
                                 "kinds",
-                                "only these, separated by commas: " + String.join(", ", EventView.KINDS)
-                                        + "; without it all but " + EventView.DNS + " and " + EventView.CONNECTIONS)
+                                "comma-separated kinds of events: " + String.join(", ", EventView.KINDS)
+                                        + "; default: all except " + EventView.DNS + " and " + EventView.CONNECTIONS)
                         .answers(new Shape.Events(Shape.of(EventView.class)))
                         .by(request -> RouteResponse.ok(stream(request))));
     }
 
-    /** Starts to remember events, and to bound what waits for readers that are stuck. */
+    /** Starts a thread that records recent events and limits the backlog of stalled readers. */
     public void remember() {
         Sources sources = new Sources(Set.copyOf(EventView.REMEMBERED));
         Thread.ofVirtual().name("weir-admin-events").start(() -> {
@@ -116,7 +116,7 @@ public final class EventStreams implements AutoCloseable {
         try (Sources sources = new Sources(kinds)) {
             response.setContentType("text/event-stream");
             response.setCharacterEncoding("UTF-8");
-            response.setHeader("X-Accel-Buffering", "no"); // HTTP proxies must not buffer them
+            response.setHeader("X-Accel-Buffering", "no"); // stops HTTP proxies from buffering the events
             pump(response.getOutputStream(), sources, kinds);
         } catch (IOException gone) {
             // The reader disconnected, or read nothing until the idle timeout.
@@ -127,27 +127,29 @@ public final class EventStreams implements AutoCloseable {
         }
     }
 
-    /** The events for one reader. Lookups and connections only on request, because there are many. */
+    /**
+     * The subscriptions of one reader. DNS and connection events are frequent, so they are subscribed only on request.
+     */
     private final class Sources implements AutoCloseable {
 
-        private final Subscription<Notice> notices = node.notices().apply(WAITING);
+        private final Subscription<Notice> notices = node.notices().apply(QUEUE_SIZE);
         private final RouteBacklog routes;
         private final Subscription<NameStatus> names;
         private final Subscription<Sourced<FlowEvent>> flows;
 
-        /** Notices that wait for the routes before them, because weights follow from routes. */
+        /** Notices held back until earlier route events are sent, because weight changes follow from route changes. */
         private final List<Notice> held = new ArrayList<>();
 
         Sources(Set<String> kinds) {
             routes = new RouteBacklog(
                     kinds.contains(EventView.ROUTES)
-                            ? node.operations().proxies().subscribeRoutes(WAITING)
+                            ? node.operations().proxies().subscribeRoutes(QUEUE_SIZE)
                             : new Feed<List<RouteChange>>().subscribe(1));
             names = kinds.contains(EventView.DNS)
-                    ? node.operations().dns().subscribe(WAITING)
+                    ? node.operations().dns().subscribe(QUEUE_SIZE)
                     : new Feed<NameStatus>().subscribe(1);
             flows = kinds.contains(EventView.CONNECTIONS)
-                    ? node.stats().subscribeWithSources(WAITING)
+                    ? node.stats().subscribeWithSources(QUEUE_SIZE)
                     : new Feed<Sourced<FlowEvent>>().subscribe(1);
             backlogs.add(routes);
         }
@@ -156,7 +158,7 @@ public final class EventStreams implements AutoCloseable {
         List<EventView> next() throws InterruptedException {
             List<EventView> views = new ArrayList<>();
             if (held.isEmpty() && routes.isEmpty()) {
-                notices.next(LOOK).ifPresent(held::add);
+                notices.next(POLL_INTERVAL).ifPresent(held::add);
             }
             held.addAll(notices.take(BATCH - held.size()));
             routes.take(BATCH).forEach(next -> views.add(EventView.of(next)));
@@ -165,7 +167,7 @@ public final class EventStreams implements AutoCloseable {
                 held.clear();
             }
             names.take(BATCH).forEach(next -> views.add(EventView.of(next)));
-            flows.take(WAITING).forEach(next -> views.add(EventView.of(next)));
+            flows.take(QUEUE_SIZE).forEach(next -> views.add(EventView.of(next)));
             return views;
         }
 
@@ -184,10 +186,10 @@ public final class EventStreams implements AutoCloseable {
     }
 
     private void pump(OutputStream out, Sources sources, Set<String> kinds) throws IOException, InterruptedException {
-        BooleanSupplier mayGoOn = admitted();
+        BooleanSupplier isAuthorized = admitted();
         send(out, ": weir\n\n");
         long last = System.nanoTime();
-        while (mayGoOn.getAsBoolean()) {
+        while (isAuthorized.getAsBoolean()) {
             StringBuilder text = new StringBuilder();
             sources.next().stream()
                     .filter(next -> kinds.contains(next.kind()))
@@ -207,7 +209,7 @@ public final class EventStreams implements AutoCloseable {
         }
     }
 
-    /** Whether a reader that is admitted now may still read. */
+    /** Returns a test that stays true until the readers are disconnected. */
     BooleanSupplier admitted() {
         int before = disconnections.get();
         return () -> !closed && disconnections.get() == before;
@@ -223,12 +225,14 @@ public final class EventStreams implements AutoCloseable {
         out.flush();
     }
 
-    /** Disconnects all readers, who can come back. For when other keys are valid: a reader shows its key only at the beginning. */
+    /**
+     * Disconnects all readers. Called when the keys change, because a reader is authenticated only when it connects.
+     */
     public void disconnectAll() {
         disconnections.incrementAndGet();
     }
 
-    /** Disconnects all readers for good. */
+    /** Disconnects all readers permanently. */
     @Override
     public void close() {
         closed = true;

@@ -28,12 +28,12 @@ final class Fields {
         return Optional.ofNullable(left.remove(name)).filter(value -> !(value instanceof Optional<?>));
     }
 
-    /** Whether the body has this field and it was not read yet. */
+    /** Whether the body has this field and it has not been read yet. */
     boolean has(String name) {
         return left.containsKey(name);
     }
 
-    /** @return also false after an error */
+    /** Reads a required boolean. Returns false after an error. */
     boolean flag(String name) {
         if (take(name).orElse("") instanceof Boolean flag) {
             return flag;
@@ -42,7 +42,7 @@ final class Fields {
         return false;
     }
 
-    /** @return also empty after an error */
+    /** Reads an optional string. Returns empty if it is missing or invalid. */
     Optional<String> text(String name, String allowed) {
         Optional<Object> value = take(name);
         if (value.isPresent() && value.get() instanceof String text && !text.isBlank()) {
@@ -52,7 +52,7 @@ final class Fields {
         return Optional.empty();
     }
 
-    /** @return the text; any text after an error */
+    /** Reads a required string. Returns "" after an error. */
     String requiredText(String name, String allowed) {
         if (!left.containsKey(name)) {
             known.add(name);
@@ -62,7 +62,7 @@ final class Fields {
         return text(name, allowed).orElse("");
     }
 
-    /** @return the word; the first one after an error */
+    /** Reads one of the given words. Returns the first word after an error. */
     String oneOf(String name, List<String> words) {
         String allowed = "write one of " + String.join(", ", words);
         String word = requiredText(name, allowed);
@@ -73,7 +73,7 @@ final class Fields {
         return words.contains(word) ? word : words.getFirst();
     }
 
-    /** At least one text. */
+    /** Reads a non-empty list of strings. */
     List<String> texts(String name, String allowed) {
         if (take(name).orElse("") instanceof List<?> list
                 && !list.isEmpty()
@@ -98,7 +98,7 @@ final class Fields {
         return Optional.of(number);
     }
 
-    /** @return the number; {@code min} after an error */
+    /** Reads a required integer. Returns {@code min} after an error. */
     int requiredWhole(String name, int min, int max) {
         if (!left.containsKey(name)) {
             wrong.add(new Detail(name, "is missing; write a whole number, " + min + " to " + max));
@@ -106,7 +106,7 @@ final class Fields {
         return whole(name, min, max).map(Long::intValue).orElse(min);
     }
 
-    /** @throws HttpError with all errors */
+    /** @throws HttpError listing all errors, if there were any */
     void close() {
         left.keySet().stream()
                 .sorted()

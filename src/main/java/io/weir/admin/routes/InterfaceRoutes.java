@@ -5,24 +5,22 @@ import io.weir.admin.views.Views;
 import io.weir.admin.views.Views.InterfaceView;
 import java.util.List;
 
-/** The interfaces that the data path is attached to. */
+/** Routes that list, attach and detach interfaces. */
 record InterfaceRoutes(ManagedNode node) {
 
-    /** @param interfaces names, at least one */
+    /** @param interfaces the interface names; at least one */
     record InterfacesView(List<String> interfaces) {}
 
     List<Route> routes() {
         return List.of(
-                Route.get(
-                                "interfaces",
-                                "All interfaces that are wanted, with how they are attached or why they are not")
+                Route.get("interfaces", "List the configured interfaces and their attachment state")
                         .returnsList(InterfaceView.class, _ -> all()),
                 Route.post("interfaces", "Attach the data path to interfaces")
                         .takes(Shape.of(InterfacesView.class))
                         .answers(Shape.listOf(InterfaceView.class))
                         .by(this::attach),
-                Route.delete("interfaces/{name}", "Take the data path off an interface until it is attached again")
-                        .with("name", "of the interface")
+                Route.delete("interfaces/{name}", "Detach the data path from an interface")
+                        .with("name", "the interface's name")
                         .by(this::detach));
     }
 

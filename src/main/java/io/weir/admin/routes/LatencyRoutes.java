@@ -13,25 +13,26 @@ record LatencyRoutes(ManagedNode node) {
 
     private static final double MICROS_PER_MS = 1e3;
 
-    /** @param count number of times up to the bound */
+    /** @param count the number of samples up to the bound */
     record BucketView(double upToMs, long count) {}
 
     /**
-     * @param count number sum of all times, also those above the last bound
-     * @param sumMs sum of all times
-     * @param buckets in rising order, cumulative
+     * A histogram.
+     *
+     * @param count the number of samples, including those above the last bound
+     * @param sumMs the sum of all samples
+     * @param buckets cumulative buckets in ascending order
      */
     record DistributionView(long count, double sumMs, List<BucketView> buckets) {}
 
     /**
-     * @param handshake from a client's SYN to the target's answer
-     * @param duration of connections that have ended
+     * @param handshake the time from a client's SYN to the target's reply
+     * @param duration the duration of closed connections
      */
     record LatenciesView(String targetId, DistributionView handshake, DistributionView duration) {}
 
     List<Route> routes() {
-        return List.of(Route.get(
-                        "latencies", "How long targets take to answer and connections last, while statistics are kept")
+        return List.of(Route.get("latencies", "Get handshake latencies and connection durations; needs statistics")
                 .returnsList(
                         LatenciesView.class,
                         _ -> new TreeMap<>(node.stats().latencies())

@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
-/** Changes of one target of a proxy's default group. Each is a revision, made from the newest one. */
+/** Routes that change one target of a proxy's default group. Each change creates a revision based on the newest one. */
 record OneTargetRoutes(ManagedNode node) {
 
     private static final String PATH = "proxies/{name}/targets/{target}";
@@ -22,18 +22,20 @@ record OneTargetRoutes(ManagedNode node) {
         return Stream.of(
                         weighted(Route.post(PATH, "Add a target, as a revision"))
                                 .by(request -> change(request, this::added)),
-                        weighted(Route.put(PATH, "Give a target another weight, as a revision"))
+                        weighted(Route.put(PATH, "Change a target's weight, as a revision"))
                                 .by(request -> change(request, this::reweighted)),
                         Route.delete(PATH, "Remove a target, as a revision")
                                 .by(request -> change(request, this::removed)))
-                .map(route -> route.with("target", "as in the file, or its :name")
+                .map(route -> route.with("target", "the target as written in the file, or its :name")
                         .answers(Shape.of(RevisionRoutes.RevisionResultView.class)))
                 .toList();
     }
 
     private static Route weighted(Route route) {
         return route.query(
-                "weight", "0 to " + Target.MAX_WEIGHT + "; a new target without it gets that of the others", int.class);
+                "weight",
+                "0 to " + Target.MAX_WEIGHT + "; a new target defaults to the weight of the others",
+                int.class);
     }
 
     private RouteResponse change(Request request, BiFunction<Request, Proxy, List<Target>> targets) {
@@ -119,7 +121,10 @@ record OneTargetRoutes(ManagedNode node) {
         return node.config().group(text, node.settings(), proxy).targets().getFirst();
     }
 
-    /** Each spelling that adds a target also finds it, or a caller would be told that it is gone. A file leaves the port "any" out. */
+    /**
+     * Normalizes a target, so that every spelling that can add a target also finds it. Otherwise a caller would wrongly
+     * conclude that the target is gone. The file syntax omits the port "any".
+     */
     private String canonical(String text, Proxy proxy) {
         try {
             return parsed(text.replaceFirst(":any$", ""), proxy).destination().text();

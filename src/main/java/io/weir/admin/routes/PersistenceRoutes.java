@@ -8,35 +8,34 @@ import io.weir.model.IpAddress;
 import java.util.List;
 import java.util.Optional;
 
-/** The clients that stored persistence keeps with their servers. */
+/** Routes for the client-to-server entries of stored persistence. */
 public record PersistenceRoutes(ManagedNode node) {
     private static final int LISTED = 1000;
     private static final int MOST_LISTED = 100_000;
 
-    /** @param expiresSec unless a connection of the client renews it */
+    /** @param expiresSec seconds until the entry expires, unless a connection of the client renews it */
     public record StoredClientView(String group, String client, String server, long expiresSec) {}
 
-    /** @param count of all that match, also those beyond the limit */
+    /** @param count the number of matching entries, including those beyond the limit */
     public record StoredClientsView(int count, List<StoredClientView> clients) {}
 
     public record ClearedView(int cleared) {}
 
     List<Route> routes() {
         return List.of(
-                filtered(Route.get("persistence", "Stored clients with their servers"))
+                filtered(Route.get("persistence", "List stored clients and their servers"))
                         .needs(Route.Access.CLIENTS)
-                        .query("limit", "1 to " + MOST_LISTED + ", " + LISTED + " without it", int.class)
+                        .query("limit", "1 to " + MOST_LISTED + "; default " + LISTED, int.class)
                         .returns(StoredClientsView.class, this::list),
-                filtered(Route.delete(
-                                "persistence", "Forget the servers of stored clients on all nodes; connections go on"))
-                        .query("all", "true: without any filter", boolean.class)
+                filtered(Route.delete("persistence", "Clear stored clients on all nodes; open connections continue"))
+                        .query("all", "must be true if no filter is given", boolean.class)
                         .returns(ClearedView.class, this::clear));
     }
 
     private static Route filtered(Route route) {
-        return route.query("proxy", "only those of this proxy's group")
-                .query("client", "only the entry of this address")
-                .query("server", "only the clients of this address");
+        return route.query("proxy", "filter by this proxy's persistence group")
+                .query("client", "filter by client address")
+                .query("server", "filter by server address");
     }
 
     private StoredClientsView list(Request request) {

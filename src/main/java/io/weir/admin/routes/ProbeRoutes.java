@@ -18,22 +18,26 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Checks on request, and the host names of targets. */
+/** Routes for on-demand health checks and DNS lookups. */
 public record ProbeRoutes(ManagedNode node) {
 
     /**
-     * @param made false: this host could not make the check, which says nothing about the target
-     * @param latencyMs null if the check was not made
-     * @param message for people
+     * The result of a check.
+     *
+     * @param made false if this host could not run the check; the target's health is then unknown
+     * @param latencyMs the check's duration; null if it did not run
+     * @param message a human-readable result
      */
     public record CheckView(boolean made, boolean success, Optional<Double> latencyMs, String message) {}
 
     /**
-     * @param addresses addresses of the last successful lookup
-     * @param lastSuccess time of the last successful lookup (RFC 3339); null: none since the start
-     * @param consecutiveFailures since then
-     * @param lastError null when the last lookup did not fail
-     * @param refused addresses of the last answer that cannot be used for a target, each with the reason
+     * The state of a host name.
+     *
+     * @param addresses the addresses of the last successful lookup
+     * @param lastSuccess the time of the last successful lookup (RFC 3339); null if there was none since the start
+     * @param consecutiveFailures failed lookups since the last success
+     * @param lastError the error of the last lookup; null if it succeeded
+     * @param refused unusable addresses in the last answer, each with the reason
      */
     record NameView(
             String hostname,
@@ -46,10 +50,10 @@ public record ProbeRoutes(ManagedNode node) {
 
     List<Route> routes() {
         return List.of(
-                Route.post("health/{proxy}/{target}/check", "Check a target now; the result counts like any other")
+                Route.post("health/{proxy}/{target}/check", "Check a target now and apply the result")
                         .with("target", TargetRoutes.TARGET)
                         .returns(CheckView.class, this::check),
-                Route.get("dns", "The host names of targets, with their addresses")
+                Route.get("dns", "List the host names of targets and their addresses")
                         .returnsList(
                                 NameView.class,
                                 _ -> node.operations().dns().list().stream()
@@ -57,9 +61,9 @@ public record ProbeRoutes(ManagedNode node) {
                                         .toList())
                         .withRowMemory(),
                 Route.post("dns/{hostname}/resolve", "Resolve a host name now")
-                        .with("hostname", "of a target")
+                        .with("hostname", "a target's host name")
                         .returns(NameView.class, this::resolve),
-                Route.post("checks", "Check any address once; the result counts for nothing")
+                Route.post("checks", "Check any address once, without applying the result")
                         .takes(Shape.config("CheckRequest"))
                         .answers(Shape.of(CheckView.class))
                         .by(this::checkOnce));
@@ -150,7 +154,7 @@ public record ProbeRoutes(ManagedNode node) {
         throw HttpError.invalid(name, "write a string");
     }
 
-    /** The check that a target has by the configuration, also if checks are switched off. */
+    /** The target's configured check, even if health checks are disabled. */
     private Probe configured(String proxy, Endpoint target) {
         ProxyStatus status = node.proxy(proxy);
         return status.allTargets()

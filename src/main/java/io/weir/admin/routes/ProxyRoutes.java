@@ -16,12 +16,12 @@ import io.weir.model.Target;
 import java.util.List;
 import java.util.Optional;
 
-/** The proxies. */
+/** Routes that list, add, change and remove proxies. */
 record ProxyRoutes(ManagedNode node, Views views) {
 
     List<Route> routes() {
         return List.of(
-                Route.get("proxies", "All proxies, in the order of the configuration")
+                Route.get("proxies", "List the proxies in configuration order")
                         .returnsList(
                                 ProxyView.class,
                                 _ -> MappedList.of(node.operations().proxies().list(), views::of)),
@@ -29,18 +29,18 @@ record ProxyRoutes(ManagedNode node, Views views) {
                         .takes(Shape.config("Proxy"))
                         .creates(Shape.of(ProxyView.class))
                         .by(this::add),
-                Route.get("proxies/{name}", "One proxy")
+                Route.get("proxies/{name}", "Get a proxy")
                         .returns(ProxyView.class, request -> find(request.path("name"))),
                 Route.get(
                                 "proxies/{name}/backend",
-                                "What a Linux server needs to be its target in direct server return; 409 in another mode")
+                                "Get the setup of a Linux backend for direct server return; 409 in other modes")
                         .returns(BackendView.class, request -> backend(request.path("name"))),
-                Route.delete("proxies/{name}", "Remove a proxy; its established connections go on")
+                Route.delete("proxies/{name}", "Remove a proxy; its established connections continue")
                         .by(this::remove),
-                Route.put("proxies/{name}/targets", "Give a proxy's default target other addresses or weights")
+                Route.put("proxies/{name}/targets", "Replace a proxy's default targets")
                         .takes(Shape.config("Targets"))
                         .returns(ProxyView.class, this::replaceTargets),
-                Route.put("proxies/{name}/weights/{target}", "Change the weight of one target, and nothing else")
+                Route.put("proxies/{name}/weights/{target}", "Change the weight of one target")
                         .with("target", "the target's destination as the API lists it, or its :name")
                         .query("weight", "0 to " + Target.MAX_WEIGHT, int.class)
                         .query("source", "the source route that has the target")
@@ -49,8 +49,8 @@ record ProxyRoutes(ManagedNode node, Views views) {
     }
 
     /**
-     * @param commands for root on the server
-     * @param unit of systemd, which runs them at each boot
+     * @param commands shell commands to run as root on the server
+     * @param unit a systemd unit that runs the commands at each boot
      */
     record BackendView(String unitName, String unit, List<String> commands) {}
 
@@ -104,9 +104,9 @@ record ProxyRoutes(ManagedNode node, Views views) {
     }
 
     /**
-     * The targets in the body.
+     * Parses the targets in the request body.
      *
-     * @param replaced how many targets they replace
+     * @param replaced the number of targets that they replace
      * @throws HttpError if they are invalid, or the heap has no room for them
      */
     static Group group(ManagedNode node, Request request, Proxy owner, int replaced) {
@@ -118,9 +118,9 @@ record ProxyRoutes(ManagedNode node, Views views) {
     }
 
     /**
-     * The size of a file is limited, but nothing else limits what is added piece by piece.
+     * Refuses an addition that would not fit into the heap. A file has a size limit, but repeated requests do not.
      *
-     * @param more bytes, by {@link HeapNeed}
+     * @param more the additional bytes, as estimated by {@link HeapNeed}
      */
     static void requireHeap(ManagedNode node, long more) {
         node.operations()

@@ -7,13 +7,13 @@ import io.weir.model.ControlPlane.RateLimits;
 import java.util.List;
 import java.util.Optional;
 
-/** Limits of new connections. */
+/** Routes for the rate limits of new connections. */
 record RateLimitRoutes(ManagedNode node) {
 
     /**
-     * @param requestsPerSec new connections a second on average
-     * @param burst new connections at once
-     * @param count what counts: attempts, or completed handshakes alone
+     * @param requestsPerSec the average number of new connections per second
+     * @param burst the number of new connections allowed at once
+     * @param count whether attempts or only completed handshakes are counted
      */
     record RateView(int requestsPerSec, int burst, Rate.Count count) {
 
@@ -23,15 +23,15 @@ record RateLimitRoutes(ManagedNode node) {
     }
 
     /**
-     * @param perSource limit of each client, IPv6 by /64; null: no limit
-     * @param perBackend limit of each target; null: no limit
+     * @param perSource the limit per client (per /64 for IPv6); null for no limit
+     * @param perBackend the limit per target; null for no limit
      */
     record RateLimitsView(Optional<RateView> perSource, Optional<RateView> perBackend) {}
 
     List<Route> routes() {
         var limits = node.operations().rateLimits();
         return List.of(
-                Route.get("rate-limits", "Limits of new connections").returns(RateLimitsView.class, _ -> view()),
+                Route.get("rate-limits", "Get the rate limits").returns(RateLimitsView.class, _ -> view()),
                 Route.post("rate-limits/source", "Limit new connections per client (per /64 for IPv6)")
                         .takes(Shape.config("Rate"))
                         .returns(RateLimitsView.class, request -> after(() -> limits.limitSources(rate(request)))),

@@ -5,12 +5,15 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 
-/** The last events, for new readers. */
+/** The most recent events, for readers that have just connected. */
 final class RecentEvents {
 
     private static final int KEPT = 100;
 
-    /** Routes are counted apart: one reload can change thousands, which would push out all else. */
+    /**
+     * Route events have their own limit, because one reload can change thousands of routes and would evict all other
+     * events.
+     */
     private static final int KEPT_ROUTES = 20;
 
     private final Deque<EventView> latest = new ArrayDeque<>();

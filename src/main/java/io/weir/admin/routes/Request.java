@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** A request, as handlers see it. Until it is closed, it holds the shares of the heap that it has taken. */
+/** A request as handlers see it. It holds its heap reservations until it is closed. */
 public final class Request implements AutoCloseable {
 
     /** Enough for ten thousand proxies with a route each. */
@@ -29,11 +29,14 @@ public final class Request implements AutoCloseable {
     /** A revision has up to 16 MiB with its lists, and JSON adds escapes. Parsing a body needs several times its size in heap memory. */
     static final int MAX_REVISION_BODY = Math.clamp(Heap.LIMIT / 16, MAX_BODY, 24 << 20);
 
-    /** A smaller body never waits for the heap, so that a drain does not queue behind whole configurations. */
+    /**
+     * Bodies up to this size need no heap reservation, so that a drain request does not queue behind large
+     * configurations.
+     */
     private static final int SMALL_BODY = 4 << 10;
 
     private static final String RIGHTS = "rights";
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private final Context context;
     private final RequestMemoryLimits admission;
@@ -45,18 +48,18 @@ public final class Request implements AutoCloseable {
     }
 
     /**
-     * Waits until no other request reloads.
+     * Waits until no other request is reloading.
      *
-     * @throws HttpError if that takes too long
+     * @throws HttpError on timeout
      */
     void admitReload() {
         leases.add(admission.reload());
     }
 
     /**
-     * Waits until the heap has room for a row of each target.
+     * Waits until the heap has room for one row per target.
      *
-     * @throws HttpError if that takes too long
+     * @throws HttpError on timeout
      */
     void admitRows() {
         leases.add(admission.rows(context.method() != HandlerType.GET && context.method() != HandlerType.HEAD));
@@ -68,17 +71,17 @@ public final class Request implements AutoCloseable {
     }
 
     /** Records what the caller may do, for handlers. */
-    public static void tellRights(Context context, Access rights) {
+    public static void setRights(Context context, Access rights) {
         context.attribute(RIGHTS, rights);
     }
 
-    /** Whether the caller may do this. */
+    /** Whether the caller has at least this access level. */
     boolean may(Access access) {
         Access rights = Optional.ofNullable(context.<Access>attribute(RIGHTS)).orElse(Access.ANYONE);
         return rights.compareTo(access) >= 0;
     }
 
-    /** The caller's address, after the name that it gives itself. */
+    /** The author of a revision: the user name that the caller claims, and its address. */
     String author() {
         return Optional.ofNullable(context.header("X-Weir-User"))
                         .filter(name -> name.matches("[!-~]{1,64}"))
@@ -92,9 +95,9 @@ public final class Request implements AutoCloseable {
     }
 
     /**
-     * The decoded query: the values of each parameter. Javalin leaves out what it cannot decode.
+     * The values of each query parameter. Decoded here, because Javalin silently drops what it cannot decode.
      *
-     * @throws HttpError if it is not percent-encoded
+     * @throws HttpError if the query is not correctly percent-encoded
      */
     public Map<String, List<String>> query() {
         Map<String, List<String>> query = new LinkedHashMap<>();
@@ -130,7 +133,7 @@ public final class Request implements AutoCloseable {
         }
     }
 
-    /** A parameter of the query that is false unless it is given. */
+    /** A boolean query parameter; false by default. */
     boolean flag(String name) {
         String value = query(name).orElse("false");
         if (!value.equals("true") && !value.equals("false")) {
@@ -139,7 +142,7 @@ public final class Request implements AutoCloseable {
         return value.equals("true");
     }
 
-    /** @throws HttpError if it is not a whole number from min to max */
+    /** @throws HttpError if the query parameter is not an integer from min to max */
     Optional<Integer> wholeQuery(String name, int min, int max) {
         return query(name).map(text -> {
             int number = text.matches("0|[1-9][0-9]{0,8}") ? Integer.parseInt(text) : min - 1;
@@ -173,23 +176,23 @@ public final class Request implements AutoCloseable {
             throw new HttpError(415, "unsupported-media-type", "send the body as Content-Type: application/json");
         }
         try (InputStream in = context.bodyInputStream()) {
-            return ApiJson.plain(whole(in, maxBytes));
+            return ApiJson.plain(readAll(in, maxBytes));
         } catch (IOException gone) {
             throw cutOff();
         }
     }
 
     /**
-     * For routes that read no body. An empty object says nothing and is allowed, because some clients always send one.
+     * For routes that take no body. An empty object is allowed, because some clients always send one.
      *
-     * @throws HttpError if the request has a body that says something
+     * @throws HttpError if the request has any other body
      */
     public void refuseBody() {
         if (context.contentLength() <= 0 && context.header("Transfer-Encoding") == null) {
             return;
         }
         try (InputStream in = context.bodyInputStream()) {
-            String text = new String(whole(in, MAX_BODY), StandardCharsets.UTF_8).strip();
+            String text = new String(readAll(in, MAX_BODY), StandardCharsets.UTF_8).strip();
             if (!text.isEmpty() && !text.matches("\\{\\s*}|null")) {
                 throw HttpError.invalid("", "this path takes no body: leave it out, or say it in the query");
             }
@@ -203,9 +206,10 @@ public final class Request implements AutoCloseable {
     }
 
     /**
-     * Reads the body within a total time. The idle timeout is not enough: a caller who sends single bytes would never reach it.
+     * Reads the body with a total timeout. The idle timeout is not enough, because a caller that sends single bytes
+     * never hits it.
      */
-    private byte[] whole(InputStream in, int maxBytes) throws IOException {
+    private byte[] readAll(InputStream in, int maxBytes) throws IOException {
         long start = System.nanoTime();
         ByteArrayOutputStream body = new ByteArrayOutputStream();
         byte[] part = new byte[8192];
@@ -220,8 +224,8 @@ public final class Request implements AutoCloseable {
             if (body.size() > maxBytes) {
                 throw new HttpError(413, "body-too-large", "a body has at most " + maxBytes + " bytes");
             }
-            if (System.nanoTime() - start > PATIENCE.toNanos()) {
-                throw new HttpError(408, "body-too-slow", "a body comes within " + PATIENCE.toSeconds() + " seconds");
+            if (System.nanoTime() - start > TIMEOUT.toNanos()) {
+                throw new HttpError(408, "body-too-slow", "a body comes within " + TIMEOUT.toSeconds() + " seconds");
             }
         }
         return body.toByteArray();

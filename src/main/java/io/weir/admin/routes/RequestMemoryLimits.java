@@ -9,18 +9,18 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Bounds the heap that all requests take together. Each kind has its own share, so that readers cannot hold up a change.
- * A request that takes several takes them in the order of the methods here.
+ * Limits the heap used by all requests together. Each kind of request has its own share, so that readers cannot delay a
+ * change. To avoid deadlock, a request reserves shares in the order of the methods below.
  */
 public final class RequestMemoryLimits {
 
     /** Longer than a reload of the largest configuration. */
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    /** What a byte of JSON takes at most as a tree and as a configuration. */
+    /** The maximum heap needed for one byte of JSON, once it is parsed into a tree and a configuration. */
     private static final int BYTES_PER_BODY_BYTE = 40;
 
-    /** What a target of a group takes while it is listed. */
+    /** The heap needed to list one target. */
     private static final int BYTES_PER_ROW = 500;
 
     private final Supplier<Snapshot> snapshots;
@@ -37,12 +37,12 @@ public final class RequestMemoryLimits {
         return take(bodies, length * BYTES_PER_BODY_BYTE, "large bodies");
     }
 
-    /** A reload or its dry run holds a second configuration, whose size is not known before it is read. */
+    /** A reload or dry run builds a second configuration of unknown size, so it reserves the whole share. */
     HeapShare.Lease reload() {
         return take(reloads, Heap.LIMIT, "reloads");
     }
 
-    /** @param afterChange whether the rows are the answer to a change */
+    /** @param afterChange whether the rows are the response to a change */
     HeapShare.Lease rows(boolean afterChange) {
         long rows = snapshots.get().proxies().stream()
                 .flatMap(Snapshot.ProxyStatus::groups)
@@ -52,10 +52,10 @@ public final class RequestMemoryLimits {
     }
 
     private static HeapShare.Lease take(HeapShare share, long bytes, String others) {
-        return share.take(bytes, PATIENCE)
+        return share.take(bytes, TIMEOUT)
                 .orElseThrow(() -> HttpErrors.unavailable(
                         "busy",
-                        "other " + others + " have taken their share of the heap for " + PATIENCE.toSeconds()
+                        "other " + others + " have taken their share of the heap for " + TIMEOUT.toSeconds()
                                 + " s: ask again, with fewer requests at once"));
     }
 }

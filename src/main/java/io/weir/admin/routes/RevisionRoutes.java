@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** The revisions, and the differences between nodes. */
+/** Routes for revisions and for configuration differences between nodes. */
 public record RevisionRoutes(ManagedNode node) {
 
     private static final String DRY_RUN = "dry-run";
@@ -29,10 +29,10 @@ public record RevisionRoutes(ManagedNode node) {
     public record RevisionView(
             int number, String id, String parent, String author, String node, long timeMs, String note, String state) {}
 
-    /** @param confirmSec until the newest takes itself back */
+    /** @param confirmSec seconds until the newest revision is rolled back unless it is confirmed */
     public record HistoryView(List<RevisionView> revisions, Optional<Long> confirmSec) {}
 
-    /** @param lists comment lines with the content of the lists of clients; a backup appends them to the text */
+    /** @param lists the content of the client lists as comment lines, which a backup appends to the text */
     public record RevisionTextView(String id, String text, String lists) {}
 
     public record RevisionResultView(
@@ -44,9 +44,9 @@ public record RevisionRoutes(ManagedNode node) {
             List<String> effects) {}
 
     /**
-     * @param peers from this node to each peer that tells what it serves
-     * @param unknown the other living peers, which are of earlier versions
-     * @param unsaved from what runs to this node's file
+     * @param peers the differences from this node to each peer that reports its configuration
+     * @param unknown the other live peers, which run earlier versions
+     * @param unsaved the differences from the running configuration to this node's file
      */
     public record DifferencesView(
             Map<String, List<ChangeView>> peers, List<String> unknown, List<ChangeView> unsaved) {}
@@ -55,28 +55,26 @@ public record RevisionRoutes(ManagedNode node) {
 
     List<Route> routes() {
         return List.of(
-                Route.get("revisions", "The revisions, the newest first")
+                Route.get("revisions", "List the revisions, newest first")
                         .answers(Shape.of(HistoryView.class))
                         .by(_ -> history()),
-                Route.get("revisions/{revision}", "The text of a revision")
+                Route.get("revisions/{revision}", "Get the text of a revision")
                         .needs(Route.Access.CLIENTS)
-                        .with("revision", "its number or id, or current")
+                        .with("revision", "the revision's number or id, or current")
                         .returns(RevisionTextView.class, this::text),
-                changing("revisions", "Have all living nodes check a text, and apply it on all or on none")
+                changing("revisions", "Validate a configuration on all live nodes, and apply it on all or none")
                         .takes(Shape.config("RevisionRequest"))
                         .by(this::apply),
-                changing("revisions/rollback", "Bring the text of an earlier revision back, as a new one")
-                        .query("to", "its number or id; without it, the last one with another text")
+                changing("revisions/rollback", "Restore an earlier revision as a new revision")
+                        .query("to", "the revision's number or id; default: the latest with a different text")
                         .by(request -> {
                             request.admitReload();
                             return answer(of(node).rollback(request.query("to"), request.flag(DRY_RUN)));
                         }),
-                Route.post(
-                                "revisions/confirm",
-                                "Keep a revision that would take itself back, and end the alarm after a split")
+                Route.post("revisions/confirm", "Cancel the automatic rollback, or clear the alarm after a split")
                         .answers(Shape.of(RevisionResultView.class))
                         .by(_ -> answer(of(node).confirm())),
-                Route.get("cluster/diff", "Where peers serve something else than this node, and what its file lacks")
+                Route.get("cluster/diff", "Compare the running configuration with the peers and the file")
                         .returns(DifferencesView.class, this::differences),
                 Route.post("cluster/invite", "Let one new node fetch the keyring within ten minutes")
                         .answers(Shape.of(InvitationView.class))
@@ -85,7 +83,7 @@ public record RevisionRoutes(ManagedNode node) {
 
     private static Route changing(String path, String summary) {
         return Route.post(path, summary)
-                .query(DRY_RUN, "only say what it would do", boolean.class)
+                .query(DRY_RUN, "only report what would change", boolean.class)
                 .answers(Shape.of(RevisionResultView.class));
     }
 
@@ -173,9 +171,9 @@ public record RevisionRoutes(ManagedNode node) {
                 peers, unknown, views(node.configurations().toFile().orElse(List.of())));
     }
 
-    /** Without a key, every user of the host could read the keyring in this way. */
+    /** Requires an API key, because otherwise every user of the host could obtain the keyring. */
     private RouteResponse invite() {
-        of(node); // refuses without revisions, where the key of the API must not yield those of the cluster
+        of(node); // throws without revisions: the API key must then not give access to the cluster's keys
         AdminApi api = node.settings().control().adminApi();
         if (api.apiKey().isEmpty() && api.apiKeyFile().isEmpty()) {
             throw new HttpError(

@@ -9,14 +9,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * One operation of the API. The server and the OpenAPI document are both made from it.
+ * One operation of the API. Both the server and the OpenAPI document are generated from it.
  *
- * @param path as in OpenAPI: {@code /api/v1/proxies/{name}}
+ * @param path the path in OpenAPI syntax: {@code /api/v1/proxies/{name}}
  * @param summary one line without a full stop
- * @param parameters of path and query
- * @param request shape of the body, if it takes one
- * @param status of a success
- * @param response shape of the body of a success
+ * @param parameters the path and query parameters
+ * @param request the shape of the request body, if there is one
+ * @param status the HTTP status on success
+ * @param response the shape of the response body on success
  */
 public record Route(
         Method method,
@@ -36,11 +36,11 @@ public record Route(
         DELETE
     }
 
-    /** What a caller needs to call it. Who may do one of these may also do those before it. */
+    /** The access level that a route requires. Each level includes the earlier ones. */
     public enum Access {
         ANYONE,
         READ,
-        /** Reading what names clients. */
+        /** Reading data that identifies clients. */
         CLIENTS,
         WRITE
     }
@@ -51,8 +51,10 @@ public record Route(
     }
 
     /**
+     * A path or query parameter.
+     *
      * @param in {@code path} or {@code query}
-     * @param shape of the value
+     * @param shape the type of its value
      */
     public record Parameter(String name, String in, String meaning, Shape shape) {}
 
@@ -159,7 +161,9 @@ public record Route(
         return new Route(method, path, summary, access, parameters, request, status, response, other);
     }
 
-    /** The last parameter of a path takes several segments, because callers may leave the slash of a source unencoded. */
+    /**
+     * The path in Javalin's syntax. A source may span several segments, because callers may leave its slash unencoded.
+     */
     public String pattern() {
         return path.replace("{source}", "<source>");
     }

@@ -9,12 +9,15 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * The changes of routes that one reader of events has yet to get. One step, such as a reload, can have thousands. All readers share
- * its list, and each takes a few at a time.
+ * The route changes that one event reader has not received yet. One step, such as a reload, can have thousands. All
+ * readers share the step's list, and each takes a few changes at a time.
  */
 final class RouteBacklog implements AutoCloseable {
 
-    /** A reader that is further behind when the next step comes loses them: they keep old configurations in the heap. */
+    /**
+     * If a reader is further behind than this when the next step arrives, its backlog is dropped, because it keeps old
+     * configurations in the heap.
+     */
     static final int MAX_BEHIND = 32_768;
 
     private final Subscription<List<RouteChange>> subscription;
@@ -22,12 +25,12 @@ final class RouteBacklog implements AutoCloseable {
     private int waiting;
     private boolean overflowed;
 
-    /** @param subscription has no empty steps */
+    /** @param subscription delivers the steps, none of which is empty */
     RouteBacklog(Subscription<List<RouteChange>> subscription) {
         this.subscription = subscription;
     }
 
-    /** Takes in new steps. Another thread must call it, too, because the reader's own can be stuck in a write. */
+    /** Queues new steps. A second thread must call this too, because the reader's thread can be blocked in a write. */
     synchronized void collect() {
         for (List<RouteChange> step : subscription.take(Integer.MAX_VALUE)) {
             if (waiting > MAX_BEHIND) {

@@ -5,10 +5,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The answer of a handler.
+ * The response of a handler.
  *
  * @param body a view, or a {@link Stream}
- * @param subject what the request was about, for the log, if its path does not say it
+ * @param subject what the request changed, for the log, if the path does not show it
  */
 public record RouteResponse(int status, Object body, Map<String, String> headers, Optional<String> subject) {
 
@@ -31,7 +31,7 @@ public record RouteResponse(int status, Object body, Map<String, String> headers
         return new RouteResponse(201, body, Map.of("Location", location), Optional.of("created " + location));
     }
 
-    /** The answer of an operation without a resource to show. */
+    /** The response of an operation that has no resource to return. */
     public record Done(boolean success, String message) {}
 
     static RouteResponse done(String message) {

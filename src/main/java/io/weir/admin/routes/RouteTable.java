@@ -53,14 +53,16 @@ public record RouteTable(List<Route> routes) {
                 .toList());
     }
 
-    /** Any change may become a revision, which has an author and is read by the rules of the file. */
+    /**
+     * Any change may create a revision, so it needs an author, and its configuration errors must become HTTP errors.
+     */
     private static Route authored(Route route, ManagedNode node) {
         return route.by(request -> Author.as(
                 request.author(),
                 () -> node.config().checked(() -> route.handler().answer(request))));
     }
 
-    /** @param method HEAD finds the route of GET */
+    /** Finds the route of a request. HEAD finds the GET route. */
     public Optional<Route> find(String method, String path) {
         String wanted = method.equals("HEAD") ? "GET" : method;
         return at(path).filter(route -> route.method().name().equals(wanted)).findFirst();

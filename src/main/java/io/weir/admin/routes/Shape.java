@@ -5,10 +5,10 @@ import java.lang.reflect.Type;
 /** The type of a body or a parameter. */
 public sealed interface Shape {
 
-    /** As Jackson writes this type. */
+    /** A Java type, as Jackson serializes it. */
     record OfType(Type type) implements Shape {}
 
-    /** By its name in {@link io.weir.admin.ConfigCodec#schemas} or in {@code request-schemas.json}. */
+    /** A named schema from {@link io.weir.admin.ConfigCodec#schemas} or {@code request-schemas.json}. */
     record Config(String name) implements Shape {}
 
     record ListOf(Shape item) implements Shape {}
@@ -16,7 +16,7 @@ public sealed interface Shape {
     /** An object whose keys are names. */
     record MapOf(Shape value) implements Shape {}
 
-    /** Server-sent events, each with such a view as data. */
+    /** Server-sent events whose data has the given shape. */
     record Events(Shape data) implements Shape {}
 
     /** Any object. */

@@ -6,8 +6,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Shares the result of an expensive read among many callers. The first caller after it has expired reads again; others wait for
- * that read. So the rate of reads does not depend on the number of callers.
+ * Caches the result of an expensive read. The first caller after expiry reads again, and the others wait for that read,
+ * so the rate of reads does not depend on the number of callers.
  */
 final class SharedRead<T> {
 
@@ -20,8 +20,8 @@ final class SharedRead<T> {
     private record Reading<T>(T value, long at) {}
 
     /**
-     * @param oldest the longest age of a result
-     * @param clock nanoseconds
+     * @param oldest the maximum age of a result
+     * @param clock the time in nanoseconds
      */
     SharedRead(Supplier<T> source, Duration oldest, LongSupplier clock) {
         this.source = source;

@@ -20,17 +20,17 @@ record SniRouteRoutes(ManagedNode node, Views views) {
     List<Route> routes() {
 
         return List.of(
-                Route.get(ALL, "The SNI routes of a proxy").returnsList(SniRouteView.class, this::list),
+                Route.get(ALL, "List a proxy's SNI routes").returnsList(SniRouteView.class, this::list),
                 Route.post(ALL, "Add an SNI route")
                         .takes(Shape.config("SniRoute"))
                         .creates(Shape.of(SniRouteView.class))
                         .by(this::add),
-                Route.get(ONE, "One SNI route").returns(SniRouteView.class, request -> addressed(request)),
-                Route.put(ONE, "Replace an SNI route in one step")
+                Route.get(ONE, "Get an SNI route").returns(SniRouteView.class, request -> addressed(request)),
+                Route.put(ONE, "Replace an SNI route atomically")
                         .takes(Shape.config("SniRoute"))
                         .returns(SniRouteView.class, this::replace),
                 Route.delete(ONE, "Remove an SNI route").by(this::remove),
-                Route.put(ONE + "/targets", "Give an SNI route other targets or weights")
+                Route.put(ONE + "/targets", "Replace an SNI route's targets")
                         .takes(Shape.config("Targets"))
                         .returns(SniRouteView.class, this::replaceTargets));
     }
@@ -80,7 +80,7 @@ record SniRouteRoutes(ManagedNode node, Views views) {
         return node.proxy(request.path("name")).proxy();
     }
 
-    /** The route in the body. */
+    /** Parses the route in the request body. */
     private SniRoute sent(Request request) {
         Proxy owner = proxy(request);
         return node.config().sniRoute(request.body(), node.settings(), owner);

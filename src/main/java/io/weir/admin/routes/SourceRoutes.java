@@ -19,7 +19,7 @@ record SourceRoutes(ManagedNode node, Views views) {
 
     List<Route> routes() {
         return List.of(
-                Route.get("proxies/{name}/routes", "The source routes of a proxy")
+                Route.get("proxies/{name}/routes", "List a proxy's source routes")
                         .returnsList(SourceRouteView.class, request -> routes(request.path("name"))),
                 Route.post("proxies/{name}/routes", "Add a source route")
                         .takes(Shape.config("SourceRoute"))
@@ -27,7 +27,7 @@ record SourceRoutes(ManagedNode node, Views views) {
                         .by(this::add),
                 Route.delete("proxies/{name}/routes/{source}", "Remove a source route")
                         .by(this::remove),
-                Route.put("proxies/{name}/routes/{source}/targets", "Give a source route other targets or weights")
+                Route.put("proxies/{name}/routes/{source}/targets", "Replace a source route's targets")
                         .takes(Shape.config("Targets"))
                         .returns(SourceRouteView.class, this::replaceTargets));
     }
@@ -57,7 +57,7 @@ record SourceRoutes(ManagedNode node, Views views) {
         return RouteResponse.created(find(proxy, route.source()), path);
     }
 
-    /** Encoded as one segment of a path. */
+    /** Percent-encodes one path segment. */
     static String encoded(String text) {
         return URLEncoder.encode(text, StandardCharsets.UTF_8);
     }

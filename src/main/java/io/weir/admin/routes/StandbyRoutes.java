@@ -4,20 +4,20 @@ package io.weir.admin.routes;
 import io.weir.admin.ManagedNode;
 import java.util.List;
 
-/** Takes the node out, and back in. */
+/** Routes that put the node into standby and back into service. */
 record StandbyRoutes(ManagedNode node) {
 
     /** @param standby whether the node takes no VIP */
     record StandbyView(boolean standby) {}
 
-    /** Where every node has source addresses of its own, they cannot move. */
-    private String answersLeft() {
+    /** Warns about full NAT under BGP: each node has its own source addresses, which cannot move to a peer. */
+    private String fullNatWarning() {
         return node.bgp().get().vips().isEmpty() || node.sources().get().isEmpty()
                 ? ""
                 : "; but connections in full NAT that began here get their answers through this host, and end with it";
     }
 
-    private String untilReboot() {
+    private String rebootWarning() {
         return node.standby().endsWithReboot()
                 ? "; the standby ends with the next reboot, because the state directory cannot be written"
                 : "";
@@ -30,16 +30,16 @@ record StandbyRoutes(ManagedNode node) {
                         .returns(StandbyView.class, _ -> new StandbyView(standby.isOn())),
                 Route.post(
                                 "standby",
-                                "Wait until other nodes hold the connections, hand the VIPs over, and stay out also after a reboot; 409 if none can take them")
-                        .query("force", "hand over even if no other node can carry the connections on", boolean.class)
+                                "Hand the VIPs over and stay in standby, even after a reboot; 409 if no node can take over")
+                        .query("force", "hand over even if no other node can take over the connections", boolean.class)
                         .by(request -> RouteResponse.ok(standby.begin(request.flag("force"))
                                 .map(why -> new RouteResponse.Done(
-                                        false, "this node is in standby, but " + why + untilReboot()))
+                                        false, "this node is in standby, but " + why + rebootWarning()))
                                 .orElse(new RouteResponse.Done(
                                         true,
-                                        "this node is in standby, and the VIPs have left it" + answersLeft()
-                                                + untilReboot())))),
-                Route.delete("standby", "Take part again").by(request -> {
+                                        "this node is in standby, and the VIPs have left it" + fullNatWarning()
+                                                + rebootWarning())))),
+                Route.delete("standby", "Leave standby").by(request -> {
                     standby.end();
                     return RouteResponse.done("this node takes part again as soon as it is ready");
                 }));

@@ -29,7 +29,7 @@ public final class StatusRoutes {
     /** Reading all counters from the kernel is expensive. All callers share one read within this time. */
     private static final Duration OLDEST_VERDICTS = Duration.ofMillis(100);
 
-    /** Asks the firewall for all its rules. */
+    /** Finding obstacles is slow, because it lists all firewall rules. */
     private static final Duration OLDEST_OBSTACLES = Duration.ofSeconds(30);
 
     private final ManagedNode node;
@@ -50,7 +50,7 @@ public final class StatusRoutes {
     }
 
     /**
-     * The rights of the caller, who may read at least.
+     * The rights of a caller that has at least read access.
      *
      * @param change whether the caller may make changes
      */
@@ -63,25 +63,26 @@ public final class StatusRoutes {
     public record ReadyView(boolean ready, String why) {}
 
     /**
+     * The node's status.
+     *
      * @param running always true
-     * @param host the name of the node's host
-     * @param generation raised with each change
-     * @param synchronised whether the data path holds the whole configuration
-     * @param attachedInterfaces interfaces with the data path
-     * @param proxies number of proxies
-     * @param targets number of target addresses of all proxies
-     * @param lastError the last error that still holds
-     * @param errors number of errors since the start
-     * @param verdicts packets that were not plainly forwarded, by verdict and reason, without zeros; at most a tenth of a second
-     *     old
-     * @param hellos what TLS hellos led to, without zeros; as old as the verdicts
-     * @param vips VRRP roles of this node, from keepalived
+     * @param host the node's host name
+     * @param generation a number that increases with each change
+     * @param synchronised whether the whole configuration is applied to the data path
+     * @param attachedInterfaces the interfaces that the data path is attached to
+     * @param proxies the number of proxies
+     * @param targets the number of target addresses of all proxies
+     * @param lastError the last error that persists
+     * @param errors the number of errors since the start
+     * @param verdicts nonzero counts of packets that were not forwarded normally; at most 100 ms old
+     * @param hellos nonzero counts of TLS hellos by outcome; at most 100 ms old
+     * @param vips this node's VRRP roles, from keepalived
      * @param announcements the VIPs, if the node uses BGP
-     * @param bgpSessions those of BIRD
-     * @param sources the addresses that targets see in place of their clients
-     * @param obstacles settings of the host that stop traffic, and how to correct them; at most half a minute old
-     * @param outages what is wrong at present
-     * @param events readers of {@code GET events}
+     * @param bgpSessions BIRD's sessions
+     * @param sources the source addresses that targets see instead of the clients'
+     * @param obstacles host settings that block traffic, and how to fix them; at most 30 s old
+     * @param outages the current problems
+     * @param events the readers of {@code GET events}
      */
     public record StatusView(
             boolean running,
@@ -108,10 +109,12 @@ public final class StatusRoutes {
             StreamsView events) {}
 
     /**
-     * @param kind as in {@code lb_outages}
-     * @param subject tells it from others of its kind; may be empty
+     * A current problem.
+     *
+     * @param kind the kind, as in {@code lb_outages}
+     * @param subject distinguishes problems of the same kind; may be empty
      * @param message what is wrong, and what to do
-     * @param sinceMs how long it has lasted
+     * @param sinceMs how long the problem has lasted
      */
     public record OutageView(String kind, String subject, String message, boolean stopsTraffic, long sinceMs) {
 
@@ -127,9 +130,9 @@ public final class StatusRoutes {
     }
 
     /**
-     * @param address null for targets without a route
-     * @param targets how many see this address
-     * @param why one sentence
+     * @param address the source address; null for targets without a route
+     * @param targets the number of targets that see this address
+     * @param why how the address was chosen
      */
     public record SourceView(String proxyName, Optional<String> address, int targets, String why) {
 
@@ -146,13 +149,13 @@ public final class StatusRoutes {
     public record HelloView(String proxyName, String outcome, long connections) {}
 
     /**
-     * @param instance keepalived's name for it
+     * @param instance keepalived's name of the VRRP instance
      * @param role {@code master}, {@code backup}, {@code fault} or {@code stopped}
-     * @param sinceMs time in this role
+     * @param sinceMs the time spent in this role
      */
     public record VipView(String instance, String role, long sinceMs) {}
 
-    /** @param why it is not announced; else empty */
+    /** @param why the reason if the VIP is not announced; otherwise empty */
     public record AnnouncementView(String vip, boolean announced, String why) {
         static AnnouncementView of(BgpStatus.Vip vip) {
             return new AnnouncementView(
@@ -162,17 +165,17 @@ public final class StatusRoutes {
 
     List<Route> routes() {
         return List.of(
-                Route.get("/health", "Whether the process lives")
+                Route.get("/health", "Liveness probe")
                         .needs(Access.ANYONE)
                         .returns(AliveView.class, _ -> new AliveView("ok")),
                 Route.get(
                                 "/ready",
-                                "Whether the configuration is applied and the first health checks and peers' connections are known, and no outage stops traffic; 503 while not")
+                                "Readiness probe: 503 until the node is configured, checked and in sync, and while a problem stops traffic")
                         .needs(Access.ANYONE)
                         .returns(ReadyView.class, _ -> ready()),
-                Route.get("status", "How the node is; its verdicts are read at most ten times a second")
+                Route.get("status", "Get the node's status; verdicts are at most 100 ms old")
                         .returns(StatusView.class, _ -> status()),
-                Route.get("access", "What the caller's key allows")
+                Route.get("access", "Get the caller's rights")
                         .returns(AccessView.class, request -> new AccessView(request.may(Access.WRITE))));
     }
 
@@ -235,7 +238,10 @@ public final class StatusRoutes {
                 events.view());
     }
 
-    /** Forwarding that is switched off is an obstacle too, and its outage is more recent than the others. */
+    /**
+     * Disabled forwarding is an obstacle too. It is taken from the outages, which are fresher than the cached
+     * obstacles.
+     */
     private List<String> obstacles(List<Ongoing> outages) {
         Stream<String> forwarding = outages.stream()
                 .map(Ongoing::outage)
@@ -244,7 +250,7 @@ public final class StatusRoutes {
         return Stream.concat(forwarding, obstacles.get().stream()).toList();
     }
 
-    /** Java's own way would ask DNS. */
+    /** Reads /proc, because InetAddress.getLocalHost() would query DNS. */
     private static String hostName() {
         try {
             return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();

@@ -30,12 +30,12 @@ record TargetRoutes(ManagedNode node) {
 
     static final String TARGET = "address and port, as in 10.0.0.1:8080 or [2001:db8::1]:8080";
     private static final String TARGETS = TARGET + "; or the address or name of a host, or a target's name";
-    private static final String PROXY = "only there; without it in every proxy that has the target";
+    private static final String PROXY = "limit to this proxy; default: every proxy that has the target";
 
     /**
-     * The declared health of a target.
+     * A health override.
      *
-     * @param status {@code healthy}, {@code unhealthy} or {@code auto}: the checks count again
+     * @param status {@code healthy}, {@code unhealthy}, or {@code auto} to follow the checks again
      */
     record ForceView(Forced status) {}
 
@@ -48,38 +48,38 @@ record TargetRoutes(ManagedNode node) {
     List<Route> routes() {
         Circuits circuits = node.operations().circuits();
         return List.of(
-                Route.get("health", "Health and weights of the targets of all proxies")
+                Route.get("health", "Get the health and weights of all targets")
                         .returnsList(
                                 HealthView.class,
                                 _ -> health(node.operations().proxies().list()))
                         .withRowMemory(),
-                Route.get("health/{proxy}", "Health and weights of a proxy's targets")
+                Route.get("health/{proxy}", "Get the health and weights of a proxy's targets")
                         .returns(HealthView.class, request -> health(node.proxy(request.path("proxy"))))
                         .withRowMemory(),
-                Route.put("health/{proxy}/{target}", "Declare a target healthy or down, whatever its checks say")
+                Route.put("health/{proxy}/{target}", "Override a target's health checks")
                         .with("target", TARGET)
                         .takes(Shape.of(ForceView.class))
                         .returns(HealthView.class, this::force),
-                Route.get("drains", "All drains, also those that are over until their target serves again")
+                Route.get("drains", "List drains, including finished ones that are not undrained yet")
                         .returnsList(
                                 DrainView.class,
                                 _ -> views(node.operations().drains().list()))
                         .withRowMemory(),
-                Route.post("drains", "Drain a target: no new connections, the existing ones go on")
+                Route.post("drains", "Drain a target: it gets no new connections, and open ones continue")
                         .takes(Shape.config("DrainRequest"))
                         .creates(Shape.listOf(DrainView.class))
                         .by(this::drain),
-                Route.get("drains/{target}", "The drains of a target, one for each proxy")
+                Route.get("drains/{target}", "List a target's drains, one per proxy")
                         .with("target", TARGETS)
                         .returnsList(
                                 DrainView.class,
                                 request -> drains(
                                         request.path("target"), targets(request.path("target"), Optional.empty()))),
-                Route.delete("drains/{target}", "Give a drained target its weight back")
+                Route.delete("drains/{target}", "Undrain a target")
                         .with("target", TARGETS)
                         .query("proxy", PROXY)
                         .by(this::undrain),
-                Route.get("circuits", "The circuits of all targets")
+                Route.get("circuits", "List the circuits of all targets")
                         .returnsList(
                                 CircuitView.class,
                                 _ -> node.operations().circuits().list().stream()
@@ -186,7 +186,7 @@ record TargetRoutes(ManagedNode node) {
         return targets.size() == 1 ? targets.getFirst().toString() : text;
     }
 
-    /** One target by its address and port, or all that have this host or name. */
+    /** Finds one target by address and port, or all targets with this host or name. */
     private List<Endpoint> targets(String text, Optional<String> proxy) {
         List<Endpoint> called = TargetName.of(text)
                 .map(name -> node.operations().status().targetsCalled(name.text(), proxy))
@@ -202,7 +202,10 @@ record TargetRoutes(ManagedNode node) {
         return List.of(target(text));
     }
 
-    /** Targets that are in the wanted state already are skipped, unless all are. */
+    /**
+     * Applies the change to each target. Targets that are already in the requested state are skipped, unless all of
+     * them are.
+     */
     private static void forAny(List<Endpoint> targets, Consumer<Endpoint> change) {
         List<RefusedException> refusals = new ArrayList<>();
         for (Endpoint target : targets) {

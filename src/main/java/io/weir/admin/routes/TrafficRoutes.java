@@ -18,7 +18,7 @@ import java.util.TreeMap;
 public record TrafficRoutes(ManagedNode node) {
 
     /**
-     * Counters of a target. A counter that falls has restarted.
+     * A target's traffic counters. A counter that decreases has been reset.
      *
      * @param active open connections
      * @param open the same as {@code active}; both fields are part of the released API
@@ -32,9 +32,9 @@ public record TrafficRoutes(ManagedNode node) {
             long bytesToClient) {}
 
     /**
-     * @param targetId address and port
-     * @param opened new connections by this proxy
-     * @param volume open connections and traffic by this proxy
+     * @param targetId the target's address and port
+     * @param opened connections opened through this proxy
+     * @param volume open connections and traffic through this proxy
      */
     public record TargetTrafficView(String proxyName, String targetId, long opened, VolumeView volume) {}
 
@@ -56,11 +56,11 @@ public record TrafficRoutes(ManagedNode node) {
     }
 
     /**
-     * @param opened new connections over all proxies
-     * @param volume traffic of all targets, also removed ones
-     * @param failures connections that did not come about, without zeros
-     * @param tables by name
-     * @param eventsLost connection events that were lost because the buffer was full
+     * @param opened connections opened through all proxies
+     * @param volume the traffic of all targets, including removed ones
+     * @param failures nonzero counts of failed connections
+     * @param tables the fill level of each data path table, by name
+     * @param eventsLost connection events lost because the buffer was full
      */
     public record TrafficView(
             long opened,
@@ -71,7 +71,7 @@ public record TrafficRoutes(ManagedNode node) {
             long eventsLost) {}
 
     List<Route> routes() {
-        return List.of(Route.get("traffic", "Connections, packets and bytes of targets, as the data path counts them")
+        return List.of(Route.get("traffic", "Get the connection, packet and byte counters of targets")
                 .returns(TrafficView.class, _ -> traffic())
                 .withRowMemory());
     }

@@ -25,18 +25,18 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
 /** The Jetty server of the API: connector, threads and limits. */
 final class AdminListener {
 
-    /** Threads for sockets. Each request has a thread of its own. */
+    /** Threads for socket I/O. Requests run on separate threads. */
     private static final int THREADS = 6;
 
     private static final int CONNECTIONS = 256;
 
-    /** The kernel's send buffer. It is small, so that an event reader that stops reading is noticed soon. */
+    /** The socket's send buffer. It is small, so that a stalled event reader is detected soon. */
     private static final int SEND_BUFFER = 64 << 10;
 
     private static final Duration IDLE = Duration.ofSeconds(30);
 
     /** The idle timeout when all connections are in use. */
-    private static final Duration IDLE_IN_A_CROWD = Duration.ofSeconds(1);
+    private static final Duration IDLE_AT_LIMIT = Duration.ofSeconds(1);
 
     private final HttpListener listener;
     private final Optional<SslContextFactory.Server> tls;
@@ -61,8 +61,8 @@ final class AdminListener {
         config.http.maxRequestSize = Request.MAX_BODY;
         QueuedThreadPool threads = HttpListener.threadPool("weir-admin", THREADS);
         threads.setIdleTimeout((int) IDLE.toMillis());
-        // Not virtual threads: health checks run on those, and a long answer and thousands of checks would wait for
-        // each other.
+        // Requests use platform threads. Health checks run on virtual threads, and thousands of them would compete with
+        // a long response for the carrier threads.
         threads.setVirtualThreadsExecutor(Executors.newCachedThreadPool(
                 Thread.ofPlatform().daemon().name("weir-admin-request").factory()));
         config.jetty.threadPool = threads;
@@ -70,7 +70,7 @@ final class AdminListener {
         config.jetty.modifyServletContextHandler(
                 context -> context.getServletHandler().setDecodeAmbiguousURIs(true));
         config.jetty.modifyServer(server -> HttpListener.configure(server, CONNECTIONS, AdminListener::error)
-                .setEndPointIdleTimeout(IDLE_IN_A_CROWD.toMillis()));
+                .setEndPointIdleTimeout(IDLE_AT_LIMIT.toMillis()));
     }
 
     private ServerConnector connector(Server server, HttpConfiguration http) {
@@ -94,7 +94,7 @@ final class AdminListener {
         return connector;
     }
 
-    /** Errors that Jetty reports before a route is called, in the format of the API and without Jetty's name. */
+    /** Formats Jetty's own errors, which occur before a route is called, like those of the API. */
     private static boolean error(org.eclipse.jetty.server.Request request, Response response, Callback callback) {
         int status = response.getStatus();
         HttpError refusal = new HttpError(

@@ -48,10 +48,10 @@ public final class AdminServer implements AutoCloseable {
         this.callers = new Authenticator(Authenticator.Terms.of(settings), node.isOwn(), node.refused());
         this.listener = new AdminListener(settings);
         Dashboard dashboard = new Dashboard();
-        RequestFilter gate = new RequestFilter(table, dashboard, callers, node.refused());
+        RequestFilter filter = new RequestFilter(table, dashboard, callers, node.refused());
         this.server = Javalin.create(config -> {
             listener.configure(config);
-            addRoutes(config, table, gate, node.operations()::status);
+            addRoutes(config, table, filter, node.operations()::status);
             dashboard.addRoutes(config);
         });
     }
@@ -69,7 +69,7 @@ public final class AdminServer implements AutoCloseable {
         return admin;
     }
 
-    /** Initializes the classes of the server's libraries, which is most of the time of {@link #start}. */
+    /** Initializes the library classes in advance. That accounts for most of the time of {@link #start}. */
     public static void loadClasses() {
         Javalin.create();
         ApiJson.bytes(Map.of());
@@ -85,7 +85,7 @@ public final class AdminServer implements AutoCloseable {
         requireCertificate(settings);
     }
 
-    /** What {@link #requireFiles} refuses, of every file and not only of the first. */
+    /** Like {@link #requireFiles}, but returns the errors of all files instead of throwing the first. */
     public static List<String> refusedFiles(AdminApi settings) {
         List<String> found = new ArrayList<>();
         for (Runnable requirement : List.<Runnable>of(
@@ -102,12 +102,12 @@ public final class AdminServer implements AutoCloseable {
         return found.stream().distinct().toList();
     }
 
-    /** The same for the key files only. */
+    /** Like {@link #requireFiles}, for the key files only. */
     public static void requireKeys(AdminApi settings) {
         ApiKeys.of(settings);
     }
 
-    /** The same for the TLS files only. */
+    /** Like {@link #requireFiles}, for the TLS files only. */
     public static void requireCertificate(AdminApi settings) {
         settings.tls().ifPresent(TlsFiles::context);
     }
@@ -125,9 +125,9 @@ public final class AdminServer implements AutoCloseable {
     }
 
     private static void addRoutes(
-            JavalinConfig config, RouteTable table, RequestFilter gate, Supplier<Snapshot> status) {
+            JavalinConfig config, RouteTable table, RequestFilter filter, Supplier<Snapshot> status) {
         RequestMemoryLimits admission = new RequestMemoryLimits(status);
-        config.routes.before(gate::pass);
+        config.routes.before(filter::pass);
         config.routes.exception(Exception.class, (failed, context) -> refuse(context, HttpErrors.of(failed, status)));
         config.routes.exception(
                 HttpResponseException.class, (failed, context) -> refuse(context, HttpErrors.of(failed, status)));
@@ -145,7 +145,7 @@ public final class AdminServer implements AutoCloseable {
 
     private static void answer(Context context, Route route, RequestMemoryLimits admission) {
         if (!RequestFilter.hasAdmitted(context, route)) {
-            throw new IllegalStateException(route.method() + " " + route.pattern() + " was reached past the gate");
+            throw new IllegalStateException(route.method() + " " + route.pattern() + " bypassed the request filter");
         }
         try (Request request = new Request(context, admission)) {
             answer(context, route, request);
@@ -179,16 +179,15 @@ public final class AdminServer implements AutoCloseable {
         ResponseBody.send(context.status(refusal.status()), refusal.view());
     }
 
-    /** The URL it listens on. */
+    /** The base URL of the API. */
     public String url() {
         return listener.url();
     }
 
     /**
-     * Reads the key and TLS files of new settings, or the present ones again. The address, and whether TLS is used, cannot
-     * change.
+     * Reads the key and TLS files of the given settings. The address, and whether TLS is used, cannot change.
      *
-     * @return applies them
+     * @return an action that applies the new keys and certificate
      * @throws IllegalStateException if a file is invalid
      */
     public Runnable prepare(AdminApi other) {
@@ -208,7 +207,7 @@ public final class AdminServer implements AutoCloseable {
         try {
             server.stop();
         } catch (JavalinException late) { // the server has stopped anyway
-            LOG.debug("requests were cut off by the end of the admin API", late);
+            LOG.debug("requests were aborted because the admin API stopped", late);
         }
     }
 }

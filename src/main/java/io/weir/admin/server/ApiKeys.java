@@ -15,7 +15,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.Optional;
 
-/** The valid keys. A caller's key is compared with each of them in constant time, by digests of equal length. */
+/** The valid API keys. A caller's key is compared with each of them in constant time, using digests of equal length. */
 final class ApiKeys {
 
     private static final String ALLOWED = "a key is one line of at least 8 characters without blanks";
@@ -60,7 +60,7 @@ final class ApiKeys {
                 throw new UnusableFileException(what + " holds no key: " + ALLOWED);
             }
             return text;
-        } catch (NoSuchFileException missing) { // no cause: it has the name
+        } catch (NoSuchFileException missing) { // no cause is attached, because it would contain the file name
             throw new IllegalStateException(what + " does not exist: create it, " + ALLOWED);
         } catch (AccessDeniedException e) {
             throw new IllegalStateException(what + " " + KeyFile.NOT_READABLE, e);
@@ -89,8 +89,8 @@ final class ApiKeys {
     }
 
     /** The rights of a caller with this key. */
-    Grant grant(String shown) {
-        byte[] digest = digest(shown);
+    Grant grant(String key) {
+        byte[] digest = digest(key);
         boolean isFull = MessageDigest.isEqual(digest, full.orElse(new byte[0]));
         boolean isReadOnly = MessageDigest.isEqual(digest, readOnly.orElse(new byte[0]));
         return isFull ? Grant.FULL : isReadOnly ? Grant.READ : Grant.NONE;

@@ -15,9 +15,9 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Decides who may call the API. Without a key, only this host may: a loopback address alone does not ensure that, because with
- * {@code route_localnet} neighbours reach it, too. Foreign web pages must not reach the API through the operator's browser either,
- * neither from their own origin nor by a name that they point here (DNS rebinding).
+ * Decides who may call the API. If no key is configured, only this host may. Binding to a loopback address does not
+ * ensure that, because with {@code route_localnet} neighbors can reach it too. Foreign web pages must not reach the API
+ * through the operator's browser either, whether from their own origin or by DNS rebinding.
  */
 final class Authenticator {
 
@@ -28,7 +28,7 @@ final class Authenticator {
     private final KeyGuesses guesses = new KeyGuesses();
     private volatile Terms terms;
 
-    /** The rules for callers. */
+    /** The access settings with their loaded keys. */
     record Terms(AdminApi settings, ApiKeys keys) {
 
         /** @throws IllegalStateException if a key file is invalid */
@@ -45,14 +45,14 @@ final class Authenticator {
     }
 
     /**
-     * Applies to the next request.
+     * Replaces the access settings, starting with the next request.
      *
-     * @return whether other keys are valid now
+     * @return whether the keys have changed
      */
     boolean use(Terms other) {
-        boolean areOthers = !other.keys().equals(terms.keys());
+        boolean keysChanged = !other.keys().equals(terms.keys());
         terms = other;
-        return areOthers;
+        return keysChanged;
     }
 
     private AdminApi settings() {
@@ -60,9 +60,11 @@ final class Authenticator {
     }
 
     /**
-     * @param access what the request needs
-     * @return all that the caller may do
-     * @throws HttpError if that is not enough
+     * Authorizes a request.
+     *
+     * @param access the access level that the request needs
+     * @return the caller's access level
+     * @throws HttpError if the caller's level is too low
      */
     Access admit(Access access, Caller caller) {
         ApiKeys keys = terms.keys();
@@ -79,14 +81,14 @@ final class Authenticator {
         return grant == Grant.FULL ? Access.WRITE : Access.CLIENTS;
     }
 
-    /** The rights by the caller's key, which are some. */
+    /** The rights of the caller's key. Throws if the key is missing or wrong. */
     private Grant grant(ApiKeys keys, Caller caller) {
         String key = caller.key()
                 .orElseThrow(() -> unauthorized(
                         Reason.NO_KEY, caller, "show a key: X-API-Key: KEY, or Authorization: Bearer KEY"));
         Grant grant = guesses.grant(caller.address(), key, keys, System.nanoTime())
-                // Users of this host must not be able to keep its operator away.
-                .or(() -> Optional.of(caller.address()).filter(isOwn).map(_ -> guesses.grantInTurn(key, keys)))
+                // Local users must not be able to lock the operator out.
+                .or(() -> Optional.of(caller.address()).filter(isOwn).map(_ -> guesses.grantThrottled(key, keys)))
                 .orElseThrow(() -> {
                     refused.add(Reason.TOO_MANY_WRONG_KEYS, caller.address());
                     return new HttpError(
@@ -160,12 +162,12 @@ final class Authenticator {
         }
     }
 
-    /** Whether a page of this origin may read answers, by the settings. */
+    /** Whether the settings let a page of this origin read responses. */
     boolean isAllowed(String origin) {
         return isNamed(origin) || origins().contains(ANY_ORIGIN);
     }
 
-    /** Whether a page of this origin may make changes, with a key if there is one. */
+    /** Whether a page of this origin may make changes. It still needs the key, if one is configured. */
     boolean mayChange(String origin) {
         return isNamed(origin)
                 || origins().contains(ANY_ORIGIN) && !terms.keys().none();
@@ -190,7 +192,7 @@ final class Authenticator {
                 .isPresent();
     }
 
-    /** Without the port and the brackets. */
+    /** The host of a Host header, without the port and the brackets. */
     private static String hostOf(String header) {
         try {
             String host = URI.create("http://" + header).getHost();

@@ -7,10 +7,11 @@ import java.util.Optional;
 import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 
 /**
- * Who sends a request.
+ * The sender of a request.
  *
- * @param address of the other end of the socket. Headers such as X-Forwarded-For do not count, because anyone can write them.
- * @param headers of the request
+ * @param address the socket's remote address. Headers such as X-Forwarded-For are ignored, because anyone can forge
+ *     them.
+ * @param headers the request's headers
  */
 record Caller(IpAddress address, HeaderOf headers) {
 
@@ -33,7 +34,7 @@ record Caller(IpAddress address, HeaderOf headers) {
         return headers.named(name);
     }
 
-    /** The key that the caller shows. */
+    /** The API key that the caller sent. */
     Optional<String> key() {
         return header("X-API-Key")
                 .or(() -> header("Authorization")

@@ -73,20 +73,22 @@ final class Dashboard {
             "Cross-Origin-Resource-Policy",
             "same-origin",
             "Cache-Control",
-            "no-cache"); // browsers must revalidate: another version of the program has other files
+            "no-cache"); // browsers must revalidate, because the files change with each version of Weir
 
     private final Map<String, File> files =
             FILES.stream().map(File::read).collect(Collectors.toUnmodifiableMap(File::path, Function.identity()));
 
     /**
-     * @param path path of its URL
-     * @param tag its entity tag
+     * A static file.
+     *
+     * @param path the path of its URL
+     * @param tag its ETag
      */
     private record File(String path, String type, byte[] bytes, String tag) {
 
         static File read(String name) {
             try (InputStream in = Objects.requireNonNull(
-                    Dashboard.class.getResourceAsStream("dashboard/" + name), "it is packed with " + name)) {
+                    Dashboard.class.getResourceAsStream("dashboard/" + name), "missing resource " + name)) {
                 byte[] bytes = in.readAllBytes();
                 String type = Objects.requireNonNull(TYPES.get(name.substring(name.lastIndexOf('.') + 1)));
                 return new File(name.equals("index.html") ? "/" : "/dashboard/" + name, type, bytes, tag(bytes));
@@ -104,9 +106,9 @@ final class Dashboard {
             }
         }
 
-        /** @param wanted an If-None-Match, by RFC 9110 */
-        boolean isAmong(String wanted) {
-            return Arrays.stream(wanted.split(","))
+        /** Whether an If-None-Match header (RFC 9110) matches this file. */
+        boolean matches(String ifNoneMatch) {
+            return Arrays.stream(ifNoneMatch.split(","))
                     .map(String::strip)
                     .anyMatch(one ->
                             one.equals("*") || one.replaceFirst("^W/", "").equals(tag));
@@ -115,8 +117,8 @@ final class Dashboard {
         void answer(Context context) {
             HEADERS.forEach(context::header);
             context.header("ETag", tag);
-            String wanted = context.header("If-None-Match");
-            if (wanted != null && isAmong(wanted)) {
+            String ifNoneMatch = context.header("If-None-Match");
+            if (ifNoneMatch != null && matches(ifNoneMatch)) {
                 context.status(304);
             } else {
                 context.contentType(type).result(bytes);

@@ -13,23 +13,27 @@ import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Limits how many different wrong keys an address can try. When it has tried too many, its next keys are not looked at for a while,
- * not even right ones: otherwise guessing could go on. Others are not affected. A wrong key that is sent again counts once, because a
- * program with an old key must not keep its neighbours away. An IPv6 caller counts with its /64, of which it can use any address.
+ * Limits how many different wrong keys an address can try. Beyond the limit, all its keys are rejected for a while,
+ * even valid ones, because otherwise guessing could continue. Other addresses are not affected. A repeated wrong key
+ * counts once, so that a program with an outdated key does not lock out others at its address. IPv6 callers are grouped
+ * by /64.
  */
 final class KeyGuesses {
 
-    /** Wrong keys at once. */
+    /** The number of wrong keys allowed in a burst. */
     static final int BURST = 10;
 
     private static final int PER_SECOND = 1;
 
-    /** Addresses that are remembered, the latest ones. An attacker with more of them is not slowed down further by a larger number. */
+    /**
+     * How many of the most recent addresses are tracked. A larger number would not slow down an attacker who has more
+     * addresses.
+     */
     private static final int ADDRESSES = 4096;
 
-    private static final Duration TURN = Duration.ofMillis(10);
+    private static final Duration THROTTLE_DELAY = Duration.ofMillis(10);
 
-    private final ReentrantLock turn = new ReentrantLock(true);
+    private final ReentrantLock throttle = new ReentrantLock(true);
     private final Runnable pause;
     private final Map<IpAddress, Guesser> guessers = new LinkedHashMap<>(16, 0.75f, true) {
         private static final long serialVersionUID = 1L;
@@ -44,7 +48,7 @@ final class KeyGuesses {
         this(KeyGuesses::sleep);
     }
 
-    /** @param pause waits as long as a turn takes */
+    /** @param pause sleeps before each throttled check */
     KeyGuesses(Runnable pause) {
         this.pause = pause;
     }
@@ -73,10 +77,10 @@ final class KeyGuesses {
     }
 
     /**
-     * Looks at a key.
+     * Checks a key.
      *
-     * @param now nanoseconds
-     * @return the rights that it gives; empty if the caller must wait
+     * @param now the time in nanoseconds
+     * @return the key's rights; empty if the caller must wait
      */
     synchronized Optional<Grant> grant(IpAddress caller, String key, ApiKeys keys, long now) {
         IpAddress network = network(caller);
@@ -93,22 +97,23 @@ final class KeyGuesses {
     }
 
     /**
-     * Looks at a key of a caller who must not be refused: its users share the address with the operator, and with callers behind an
-     * HTTP proxy on this host. They wait for their turn instead, so that all of them together try a hundred keys a second.
+     * Checks the key of a local caller, who must not be locked out: the operator and everyone behind a local HTTP proxy
+     * share that address. The checks are queued instead, which limits all local callers together to 100 keys per
+     * second.
      */
-    Grant grantInTurn(String key, ApiKeys keys) {
-        turn.lock();
+    Grant grantThrottled(String key, ApiKeys keys) {
+        throttle.lock();
         try {
             pause.run();
             return keys.grant(key);
         } finally {
-            turn.unlock();
+            throttle.unlock();
         }
     }
 
     private static void sleep() {
         try {
-            Thread.sleep(TURN);
+            Thread.sleep(THROTTLE_DELAY);
         } catch (InterruptedException stopped) {
             Thread.currentThread().interrupt();
         }

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Refuses what a request says and its route does not read. A misspelt filter that was ignored would end all connections instead
- * of some.
+ * Rejects query parameters that the route does not declare. If a misspelled filter were ignored, a request would end
+ * all connections instead of some.
  */
 final class KnownParameters {
 
@@ -21,7 +21,7 @@ final class KnownParameters {
      * Checks the query of a request.
      *
      * @param query the values of each parameter
-     * @throws HttpError for parameters that the route does not take, and for those that are empty or repeated
+     * @throws HttpError if a parameter is unknown, empty or repeated
      */
     static void require(Route route, Map<String, List<String>> query) {
         List<String> known = route.parameters().stream()
@@ -31,7 +31,7 @@ final class KnownParameters {
         List<Detail> wrong = new ArrayList<>();
         query.forEach((name, values) -> {
             if (!known.contains(name)) {
-                wrong.add(new Detail("?" + name, "unknown parameter \"" + name + "\"; " + instead(name, known)));
+                wrong.add(new Detail("?" + name, "unknown parameter \"" + name + "\"; " + suggestion(name, known)));
             } else if (values.size() > 1) {
                 wrong.add(new Detail("?" + name, "is there " + values.size() + " times; once is enough"));
             } else if (values.getFirst().isBlank()) {
@@ -43,7 +43,7 @@ final class KnownParameters {
         }
     }
 
-    private static String instead(String name, List<String> known) {
+    private static String suggestion(String name, List<String> known) {
         return known.isEmpty()
                 ? "this path takes none"
                 : "the nearest known one is \"" + Spelling.nearest(name, known) + "\"";

@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** The checks of every request before its route is called: keys, origins, and methods. */
+/** Checks the key, origin and method of every request before its route is called. */
 final class RequestFilter {
 
     private static final String ADMITTED = "route-admitted";
@@ -27,8 +27,8 @@ final class RequestFilter {
 
     private final RequestRate rate = new RequestRate(REQUESTS_PER_SECOND, REQUESTS_PER_SECOND, System.nanoTime());
 
-    /** For callers without a key, so that they cannot use up the rate of the others. */
-    private final RequestRate strangersRate =
+    /** A separate limit for unauthenticated callers, so that they cannot use up the limit of the others. */
+    private final RequestRate anonymousRate =
             new RequestRate(REQUESTS_PER_SECOND, REQUESTS_PER_SECOND, System.nanoTime());
 
     private final RouteTable table;
@@ -49,7 +49,7 @@ final class RequestFilter {
         refuseOverride(caller);
         String method = context.req().getMethod();
         boolean isApi = context.path().startsWith("/api");
-        // In the API a final slash is no route: DELETE connections/$ID with an empty variable must not end all
+        // API paths must not end in a slash: DELETE connections/$ID with an empty variable must not end all
         // connections.
         String path = isApi ? context.path() : context.path().replaceFirst("(?<=[^/])/$", "");
         if (isApi) {
@@ -63,8 +63,7 @@ final class RequestFilter {
             return;
         }
         Optional<Route> route = table.find(method, path);
-        Request.tellRights(
-                context, admit(route.map(Route::access).orElse(isApi ? Access.READ : Access.ANYONE), caller));
+        Request.setRights(context, admit(route.map(Route::access).orElse(isApi ? Access.READ : Access.ANYONE), caller));
         route.ifPresent(admitted -> context.attribute(ADMITTED, admitted));
         boolean isFile = dashboard.has(path) && (method.equals("GET") || method.equals("HEAD"));
         if (route.isEmpty() && !isFile) {
@@ -74,7 +73,7 @@ final class RequestFilter {
 
     private Access admit(Access access, Caller caller) {
         Access rights = callers.admit(access, caller);
-        if (!(rights == Access.ANYONE ? strangersRate : rate).allows(System.nanoTime())) {
+        if (!(rights == Access.ANYONE ? anonymousRate : rate).allows(System.nanoTime())) {
             refused.add(Reason.TOO_MANY_REQUESTS, caller.address());
             throw new HttpError(
                             429,
@@ -85,12 +84,12 @@ final class RequestFilter {
         return rights;
     }
 
-    /** Whether this is the route that the request was admitted to. */
+    /** Whether the filter authorized the request for this route. */
     static boolean hasAdmitted(Context context, Route route) {
         return route.equals(context.attribute(ADMITTED));
     }
 
-    /** Refuses the header by which Javalin would change the method: a read-only caller could make changes with it. */
+    /** Rejects Javalin's method override header, with which a read-only caller could make changes. */
     private static void refuseOverride(Caller caller) {
         if (caller.header(Header.X_HTTP_METHOD_OVERRIDE).isPresent()) {
             throw new HttpError(
@@ -110,7 +109,7 @@ final class RequestFilter {
         throw new HttpError(404, "unknown-path", "there is no such path; GET /api/v1/openapi.json lists them");
     }
 
-    /** The Fetch standard's CORS protocol, without credentials: a key is a header that the page itself sends. */
+    /** CORS as in the Fetch standard. Credentials are not allowed, because the page sends the key as a header. */
     private void allowOrigin(Context context, Caller caller) {
         caller.header("Origin").filter(callers::isAllowed).ifPresent(origin -> {
             context.header("Access-Control-Allow-Origin", origin);

@@ -8,7 +8,7 @@ final class RequestRate {
     private double tokens;
     private long last;
 
-    /** @param now nanoseconds of the clock of {@link #allows} */
+    /** @param now the current time in nanoseconds, on the clock that is passed to {@link #allows} */
     RequestRate(int perSecond, int burst, long now) {
         this.perNano = perSecond / 1e9;
         this.burst = burst;

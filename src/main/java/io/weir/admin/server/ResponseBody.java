@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends a view as JSON. A large one is sent while it is written, so that it is never whole in the heap. It is also
- * compressed, because the dashboard may poll a thousand targets every two seconds from a phone.
+ * Sends a view as JSON. A large body is streamed, so that it is never in the heap as a whole. It is also compressed,
+ * because the dashboard may poll a thousand targets every two seconds from a phone.
  */
 final class ResponseBody extends OutputStream {
 
@@ -26,8 +26,11 @@ final class ResponseBody extends OutputStream {
     /** Below this size, compression does not pay. */
     private static final int LARGE = 8 << 10;
 
-    /** A reader that takes single bytes never reaches the idle timeout, and would keep its share of the heap. */
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    /**
+     * Limits the total time. A client that reads single bytes never hits the idle timeout, and would keep its share of
+     * the heap.
+     */
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final Context context;
     private final ByteArrayOutputStream beginning = new ByteArrayOutputStream();
@@ -45,9 +48,9 @@ final class ResponseBody extends OutputStream {
             body.finish();
         } catch (IOException failed) {
             if (body.socket == null) {
-                throw new IllegalArgumentException("a view that is no JSON: " + view.getClass(), failed);
+                throw new IllegalArgumentException("cannot write as JSON: " + view.getClass(), failed);
             }
-            // The status has been sent. Only a broken connection tells the caller that the rest is missing.
+            // The status is already sent, so the only way to signal the error is to abort the connection.
             LOG.debug("the answer to {} was cut off", context.path(), failed);
             ServletContextRequest.getServletContextRequest(context.req())
                     .getServletChannel()
@@ -62,8 +65,8 @@ final class ResponseBody extends OutputStream {
 
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {
-        if (System.nanoTime() - startNanos > PATIENCE.toNanos()) {
-            throw new IOException("the caller has not read it within " + PATIENCE.toSeconds() + " s");
+        if (System.nanoTime() - startNanos > TIMEOUT.toNanos()) {
+            throw new IOException("the caller has not read it within " + TIMEOUT.toSeconds() + " s");
         }
         if (socket == null && beginning.size() + length >= LARGE) {
             socket = open();
@@ -88,7 +91,7 @@ final class ResponseBody extends OutputStream {
         }
     }
 
-    /** @param accepted an Accept-Encoding, by RFC 9110, if the caller sent one */
+    /** @param accepted the request's Accept-Encoding header (RFC 9110), if any */
     private static boolean acceptsGzip(Optional<String> accepted) {
         return accepted.stream()
                 .flatMap(header -> Arrays.stream(header.toLowerCase(Locale.ROOT).split(",")))

@@ -14,7 +14,7 @@ final class SecretFile {
 
     private SecretFile() {}
 
-    /** Refuses pipes, which may block, and files that are too large for the memory. */
+    /** Rejects pipes, which may block, and oversized files. */
     static byte[] read(Path file) throws IOException {
         if (Files.exists(file) && !Files.isRegularFile(file)) {
             throw new FileSystemException(file.toString(), null, "it is no regular file");

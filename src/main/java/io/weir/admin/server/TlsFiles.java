@@ -29,7 +29,7 @@ final class TlsFiles {
     private TlsFiles() {}
 
     /**
-     * @throws UnusableFileException if what a file holds cannot work, with its path and the reason
+     * @throws UnusableFileException if a file's content is invalid; the message has the path and the reason
      * @throws IllegalStateException if a file cannot be read
      */
     static SSLContext context(AdminApi.Tls files) {
@@ -92,20 +92,20 @@ final class TlsFiles {
         }
     }
 
-    /** Java takes any pair, and then no handshake succeeds. */
+    /** Java accepts a key that does not match the certificate, and then every handshake fails. */
     private static void requirePair(AdminApi.Tls files, List<X509Certificate> chain, PrivateKey key) {
         if (isPair(chain.getFirst().getPublicKey(), key)) {
             return;
         }
-        boolean isBehind = chain.stream().anyMatch(certificate -> isPair(certificate.getPublicKey(), key));
+        boolean matchesLater = chain.stream().anyMatch(certificate -> isPair(certificate.getPublicKey(), key));
         throw new UnusableFileException("the TLS key " + files.key()
-                + (isBehind
+                + (matchesLater
                         ? " belongs to a later certificate in " + files.certificate() + ": put that one first"
                         : " does not belong to the certificate " + files.certificate()
                                 + ": it is the key of another one"));
     }
 
-    /** Whether a signature by the private key is one by the public key. RSA keys have their modulus in common. */
+    /** Whether the keys match. RSA keys are compared by modulus, other keys by verifying a test signature. */
     private static boolean isPair(PublicKey open, PrivateKey secret) {
         if (open instanceof RSAKey one && secret instanceof RSAKey other) {
             return one.getModulus().equals(other.getModulus());

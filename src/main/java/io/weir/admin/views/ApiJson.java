@@ -56,7 +56,7 @@ public final class ApiJson {
         try {
             return MAPPER.writeValueAsBytes(view);
         } catch (JsonProcessingException e) {
-            throw new IllegalArgumentException("a view that is no JSON: " + view.getClass(), e);
+            throw new IllegalArgumentException("cannot write as JSON: " + view.getClass(), e);
         }
     }
 
@@ -95,8 +95,8 @@ public final class ApiJson {
     }
 
     /**
-     * Jackson's messages name its classes and switches, which are of no use to a caller. It also quotes a word that has no quotation
-     * marks. That can be a key, so it is left out.
+     * Rewrites Jackson's message, which names classes and options that mean nothing to a caller. Jackson also echoes an
+     * unquoted token, which could be an API key, so the token is left out.
      */
     private static String reason(JsonProcessingException refused) {
         String message = String.valueOf(refused.getOriginalMessage());
@@ -120,7 +120,7 @@ public final class ApiJson {
                         + refused.getLocation().getColumnNr() + ")";
     }
 
-    /** The value that begins with the present token. */
+    /** Reads the value that starts at the current token. */
     private static Object plain(JsonParser parser) throws IOException {
         return switch (parser.currentToken()) {
             case START_OBJECT -> {
@@ -145,7 +145,7 @@ public final class ApiJson {
         };
     }
 
-    /** A tree of {@link io.weir.admin.ConfigCodec} in a view. It is written without a copy. */
+    /** Embeds a {@link io.weir.admin.ConfigCodec} tree in a view, and serializes it without copying. */
     public record Tree(Object root) implements JsonSerializable {
 
         @Override

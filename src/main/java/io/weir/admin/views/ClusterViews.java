@@ -24,23 +24,25 @@ public final class ClusterViews {
     private ClusterViews() {}
 
     /**
-     * @param status {@code running}, {@code disabled}, or {@code stood-back}: another member has the same name
-     * @param nodeId this node's id; like {@code nodeName}, {@code boot} and {@code address} null without a cluster
-     * @param nodeName what people call this node
-     * @param nodeNames what people call each node, by its id
-     * @param boot a new id for each start
-     * @param address where peers reach it
-     * @param clusterSize number of members, including this node
-     * @param nodes number of nodes in each state
-     * @param seeds peers that are asked first
-     * @param insecure whether it runs without keys on an address that other hosts can reach
-     * @param keys number of keys in the keyring
-     * @param behind what this node must still receive from peers before it is ready; null once it was in sync
-     * @param trouble why it is not a member, or which seeds do not answer while it is alone; null: no trouble
-     * @param facts health, circuits and drains
-     * @param sync connections
-     * @param refused refused connections and frames of peers, by reason
-     * @param withoutForwardSecrecy peers whose version has encrypted links without forward secrecy
+     * The cluster status.
+     *
+     * @param status {@code running}, {@code disabled}, or {@code stood-back} if another member has the same name
+     * @param nodeId this node's id; null without a cluster, like {@code nodeName}, {@code boot} and {@code address}
+     * @param nodeName this node's display name
+     * @param nodeNames the display name of each node, by id
+     * @param boot an id that changes with each start
+     * @param address the address at which peers reach this node
+     * @param clusterSize the number of members, including this node
+     * @param nodes the number of nodes in each state
+     * @param seeds the peers that are contacted first
+     * @param insecure whether the node runs without keys on an address that other hosts can reach
+     * @param keys the number of keys in the keyring
+     * @param behind what this node must still receive before it is ready; null once it has been in sync
+     * @param trouble why the node is not a member, or which seeds do not answer while it is alone; otherwise null
+     * @param facts counters for the exchange of health, circuit and drain states
+     * @param sync the state of connection replication
+     * @param refused refused peer connections and frames, by reason
+     * @param withoutForwardSecrecy peers whose version encrypts links without forward secrecy
      */
     public record ClusterView(
             String status,
@@ -62,17 +64,19 @@ public final class ClusterViews {
             List<String> withoutForwardSecrecy) {}
 
     /**
-     * @param inSync whether connections and facts of all peers are known here
-     * @param own connections of this node, which it tells its peers
-     * @param shadows connections of peers held ready here
-     * @param capacity largest number of shadows
-     * @param shadowsByOwner by the node that has the connections
-     * @param unprotected connections of {@code own} that no living peer has acknowledged yet
-     * @param promoted connections of peers that this node took over since the data path was loaded
-     * @param lagP50Ms median time until a peer holds a new connection ready; 0 without new connections in the last minute
-     * @param lagP99Ms the 99th percentile of the same
+     * The state of connection replication.
+     *
+     * @param inSync whether this node has the connections and facts of all peers
+     * @param own the number of connections that this node replicates to its peers
+     * @param shadows the number of connections replicated from peers
+     * @param capacity the maximum number of shadows
+     * @param shadowsByOwner the shadows by the node that owns the connections
+     * @param unprotected own connections that no live peer has acknowledged yet
+     * @param promoted connections taken over from peers since the data path was loaded
+     * @param lagP50Ms the median replication delay; 0 if there was no new connection in the last minute
+     * @param lagP99Ms the 99th percentile of the replication delay
      * @param malformed dropped invalid messages
-     * @param otherVersion dropped messages of nodes with another version
+     * @param otherVersion dropped messages from nodes of another version
      */
     public record FlowsView(
             boolean inSync,
@@ -88,14 +92,16 @@ public final class ClusterViews {
             long otherVersion) {}
 
     /**
-     * @param name its host name if its id is generated, with the id beside it if two are alike; else its id
+     * One cluster node.
+     *
+     * @param name the node's id or, if the id is generated, its host name; duplicate host names are followed by the id
      * @param state {@code alive}, {@code suspected}, {@code dead} or {@code left}
      * @param self whether it is this node
-     * @param boot a new id for each start
-     * @param address where peers reach it
-     * @param sinceMs time in its present state
-     * @param inSync whether its facts and connections are known here
-     * @param shadows its connections held ready here
+     * @param boot an id that changes with each start
+     * @param address the address at which peers reach the node
+     * @param sinceMs the time spent in the current state
+     * @param inSync whether this node has that node's facts and connections
+     * @param shadows the number of its connections that are replicated here
      */
     public record ClusterNodeView(
             String name,
@@ -108,27 +114,31 @@ public final class ClusterViews {
             long shadows) {}
 
     /**
-     * @param inSync whether facts and connections of all peers are known here
-     * @param sync connections
-     * @param facts health, circuits and drains
-     * @param peers by id
+     * The synchronization state.
+     *
+     * @param inSync whether this node has the facts and connections of all peers
+     * @param sync the state of connection replication
+     * @param facts counters for the exchange of health, circuit and drain states
+     * @param peers the state of each peer, by id
      */
     public record ClusterSyncView(boolean inSync, FlowsView sync, FactCounts facts, Map<String, PeerView> peers) {}
 
     /**
-     * @param factsDrawn whether its facts are known here
-     * @param linked whether the link for connections is up
-     * @param told whether it knows all connections of this node
-     * @param inSync whether its connections are all held ready here
-     * @param shadows its connections held ready here
-     * @param underwayBytes sent to it and not acknowledged yet
-     * @param sentBytes since the link came up
-     * @param receivedBytes since this node started
-     * @param restarts how often all connections had to be sent again, in either direction
-     * @param repairs how often it sent some connections again
-     * @param refused its connections that found no room here
-     * @param kept its connections that this node has taken over
-     * @param unknown its connections whose target is not configured here
+     * The synchronization state of one peer.
+     *
+     * @param factsDrawn whether this node has the peer's facts
+     * @param linked whether the replication link is up
+     * @param told whether the peer has all of this node's connections
+     * @param inSync whether all of the peer's connections are replicated here
+     * @param shadows the number of the peer's connections that are replicated here
+     * @param underwayBytes bytes sent to the peer and not yet acknowledged
+     * @param sentBytes bytes sent since the link came up
+     * @param receivedBytes bytes received since this node started
+     * @param restarts the number of full resynchronizations, in either direction
+     * @param repairs how often the peer resent some of its connections
+     * @param refused the peer's connections for which this node had no room
+     * @param kept the peer's connections that this node has taken over
+     * @param unknown the peer's connections whose target is not configured here
      */
     record PeerView(
             boolean factsDrawn,
@@ -145,7 +155,7 @@ public final class ClusterViews {
             long kept,
             long unknown) {}
 
-    private static final ReplicationStatus.Peer SILENT =
+    private static final ReplicationStatus.Peer NO_PEER_DATA =
             new ReplicationStatus.Peer(false, false, false, 0, 0, 0, 0, 0, 0, 0, 0, 0);
 
     public static ClusterView status(Cluster cluster) {
@@ -233,7 +243,7 @@ public final class ClusterViews {
     }
 
     private static ReplicationStatus.Peer peer(ClusterStatus status, NodeId node) {
-        return Optional.ofNullable(status.flows().peers().get(node)).orElse(SILENT);
+        return Optional.ofNullable(status.flows().peers().get(node)).orElse(NO_PEER_DATA);
     }
 
     public static ClusterSyncView sync(ClusterStatus status) {

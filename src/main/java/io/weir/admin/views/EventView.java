@@ -21,13 +21,13 @@ import java.util.stream.Collectors;
 /**
  * One event.
  *
- * @param kind kind for {@code ?kinds}, and the name of the server-sent event
- * @param time time of the event (RFC 3339)
- * @param proxy null when it was removed
+ * @param kind the kind for {@code ?kinds}, which is also the name of the server-sent event
+ * @param time the time of the event (RFC 3339)
+ * @param proxy the proxy's name; null if there is none or it was removed
  * @param state the new state
- * @param detail for people; may be empty
- * @param route the server name or the source of the route that has changed; null for other kinds
- * @param nodeName what people call the node whose id begins the detail; null for other kinds than {@code cluster}
+ * @param detail human-readable details; may be empty
+ * @param route the server name or source of the changed route; null for other kinds
+ * @param nodeName for {@code cluster} events, the display name of the node whose id starts the detail; otherwise null
  */
 public record EventView(
         String kind,
@@ -45,14 +45,17 @@ public record EventView(
     public static final String DNS = "dns";
     public static final String ROUTES = "routes";
 
-    /** The detail of a route names this many targets. */
+    /** The maximum number of targets named in the detail of a route event. */
     private static final int MAX_NAMED = 8;
 
     /** Kinds that are sent by default. */
     public static final List<String> COMMON =
             List.of("health", "circuit", "drain", "vip", "cluster", ROUTES, "weights");
 
-    /** Kinds that are remembered. Not weights: they follow from these, and change every second with least connections. */
+    /**
+     * Kinds kept as recent events. Weights are left out: they follow from the other events, and can change every
+     * second.
+     */
     public static final List<String> REMEMBERED = List.of("health", "circuit", "drain", "vip", "cluster", ROUTES);
 
     public static final List<String> KINDS =

@@ -39,21 +39,24 @@ public final class TargetViews {
     private TargetViews() {}
 
     /**
-     * @param targetId its address and port; its name and port while the name has no address
-     * @param destination as configured
-     * @param name its own, else null
-     * @param source of its source route, else null
-     * @param sniHostname of its SNI route, else null
-     * @param status result of the checks; unknown without checks, and before the first result
-     * @param forced the operator's override; null: none
-     * @param lastError of the last failed check
-     * @param sinceMs time since the last change; null before the first result
-     * @param checkedHere whether this node checks it
-     * @param checkedBy nodes that check it instead of this one
-     * @param checkedByNames what people call them
-     * @param reason why the target has its effective weight, as text. The fields after it have the same facts for programs
-     * @param cause what excludes the target, or what it suffers from if all targets have failed; else null
-     * @param openConnections those that count against its limit; null without a limit
+     * The health and weight of one target.
+     *
+     * @param targetId the address and port, or the host name and port while the name is unresolved
+     * @param destination the target as configured
+     * @param name the target's {@code :name}, or null
+     * @param source the source of the target's source route, or null
+     * @param sniHostname the server name of the target's SNI route, or null
+     * @param status the check result; unknown without checks and before the first result
+     * @param forced the operator's override, or null
+     * @param lastError the error of the last failed check
+     * @param sinceMs the time since the last status change; null before the first result
+     * @param checkedHere whether this node checks the target
+     * @param checkedBy the ids of the nodes that check the target instead of this node
+     * @param checkedByNames the display names of those nodes
+     * @param reason a human-readable reason for the effective weight; the following fields are its machine-readable
+     *     form
+     * @param cause why the target is excluded, or its own failure if all targets have failed; otherwise null
+     * @param openConnections the connections that count against the target's limit; null without a limit
      */
     public record TargetHealthView(
             String targetId,
@@ -90,9 +93,11 @@ public final class TargetViews {
     }
 
     /**
-     * @param targets the default targets, then those of the routes
-     * @param originalWeights as configured, in their order
-     * @param effectiveWeights as they are now
+     * The health of a proxy's targets.
+     *
+     * @param targets the default targets, followed by those of the routes
+     * @param originalWeights the configured weights, in the same order
+     * @param effectiveWeights the current weights, in the same order
      */
     public record HealthView(
             String proxyName,
@@ -101,9 +106,11 @@ public final class TargetViews {
             List<Integer> effectiveWeights) {}
 
     /**
-     * @param elapsedMs time from its start to its end, or to now
-     * @param uncountedPeers nodes that have not reported their connections yet
-     * @param uncountedPeerNames what people call them
+     * One drain.
+     *
+     * @param elapsedMs the time from the drain's start to its end, or to now
+     * @param uncountedPeers the ids of nodes that have not reported their connections yet
+     * @param uncountedPeerNames the display names of those nodes
      */
     public record DrainView(
             String targetId,
@@ -117,10 +124,12 @@ public final class TargetViews {
             List<String> uncountedPeerNames) {}
 
     /**
-     * @param errorRate 0 to 1, in the window while closed, in the trial while half-open
-     * @param why it opened; empty while closed
-     * @param sinceMs time since it opened; null while closed
-     * @param held whether the operator opened it; it stays open until the operator closes it
+     * One circuit.
+     *
+     * @param errorRate 0 to 1, measured over the window while closed and over the trial while half-open
+     * @param why the reason why the circuit opened; empty while it is closed
+     * @param sinceMs the time since it opened; null while it is closed
+     * @param held whether the operator opened the circuit, which then stays open until the operator closes it
      */
     public record CircuitView(
             String targetId,
@@ -131,7 +140,11 @@ public final class TargetViews {
             Optional<Long> sinceMs,
             boolean held) {}
 
-    /** @param health of all targets */
+    /**
+     * The health view of one proxy.
+     *
+     * @param health the health of all targets of the node
+     */
     public static HealthView health(ProxyStatus proxy, Map<ProxyTarget, TargetHealth> health, ManagedNode node) {
         List<TargetStatus> targets = proxy.allTargets().toList();
         return new HealthView(

@@ -16,18 +16,22 @@ import java.util.Optional;
 public record Views(ConfigCodec codec) {
 
     /**
-     * @param targetId address or name and port, as configured
-     * @param address its address; null while its name has none
-     * @param weight the configured one
-     * @param effectiveWeight the present weight
+     * One target.
+     *
+     * @param targetId the address or host name and the port, as configured
+     * @param address the target's address; null while its host name is unresolved
+     * @param weight the configured weight
+     * @param effectiveWeight the current weight
      * @param reason the reason for the effective weight
      */
     public record TargetView(
             String targetId, Optional<String> address, int weight, int effectiveWeight, String reason) {}
 
     /**
-     * @param config in the form that POST takes
-     * @param prefixes several when the source is a host name with several addresses
+     * One source route.
+     *
+     * @param config the route in the format that POST accepts
+     * @param prefixes the client prefixes; several if the source is a host name with several addresses
      */
     public record SourceRouteView(
             String source,
@@ -36,15 +40,19 @@ public record Views(ConfigCodec codec) {
             List<TargetView> targets) {}
 
     /**
-     * @param sniHostname as clients send it
-     * @param config in the form that POST takes
+     * One SNI route.
+     *
+     * @param sniHostname the server name as clients send it
+     * @param config the route in the format that POST accepts
      */
     public record SniRouteView(
             String sniHostname, @ConfigShape("SniRoute") ApiJson.Tree config, List<TargetView> targets) {}
 
     /**
-     * @param config in the form that POST takes
-     * @param targets of the default target
+     * One proxy.
+     *
+     * @param config the proxy in the format that POST accepts
+     * @param targets the default targets
      */
     public record ProxyView(
             String name,
@@ -54,8 +62,10 @@ public record Views(ConfigCodec codec) {
             List<SniRouteView> sniRoutes) {}
 
     /**
-     * @param mode the mode of the data path; null: not attached
-     * @param why one sentence
+     * One interface.
+     *
+     * @param mode the attachment mode; null if the data path is not attached
+     * @param why the reason for that mode, or for not being attached
      */
     public record InterfaceView(String name, Optional<XdpMode> mode, String why, List<Purpose> purposes) {}
 

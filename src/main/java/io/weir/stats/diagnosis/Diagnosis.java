@@ -24,18 +24,18 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** What an operator asks when a client cannot connect. */
+/** Helps an operator find out why a client cannot connect. */
 public record Diagnosis(
         Supplier<Snapshot> snapshots, Inspection inspection, FailureLog failures, DataPathCounts counts) {
 
-    private static final Duration LATELY = Duration.ofMinutes(5);
+    private static final Duration RECENT = Duration.ofMinutes(5);
 
     public List<FailureCount> failureCounts() {
         Snapshot snapshot = snapshots.get();
         return FailureCount.of(counts, snapshot.proxyNames(), snapshot.targets());
     }
 
-    /** The data path's reason may say more than the kind. */
+    /** Describes a failure, using the data path's reason if that is more specific than the kind. */
     public String meaning(FailedConnection failed) {
         return failed.reason()
                 .filter(_ -> failed.failure() == Failure.NO_TARGET)
@@ -44,7 +44,7 @@ public record Diagnosis(
                 .orElseGet(() -> meaning(failed.failure(), failed.proxy()));
     }
 
-    /** What a failure of this proxy means. The likeliest cause of a missing answer depends on the mode. */
+    /** Describes a kind of failure for a proxy. The likeliest cause of a missing reply depends on the proxy's mode. */
     public String meaning(Failure failure, Optional<String> proxy) {
         if (failure != Failure.UNANSWERED) {
             return failure.meaning();
@@ -60,9 +60,9 @@ public record Diagnosis(
                 .orElse(failure.meaning());
     }
 
-    /** What has failed for this client and listener in the last minutes, a line for each target and kind. */
-    private List<String> lately(Question question) {
-        Instant since = Instant.now().minus(LATELY);
+    /** The recent failures of this client on this listener, one line for each target and kind. */
+    private List<String> recentFailures(Question question) {
+        Instant since = Instant.now().minus(RECENT);
         ConnectionFilter filter = new ConnectionFilter(
                 Optional.empty(),
                 Optional.empty(),
@@ -84,15 +84,19 @@ public record Diagnosis(
                 .toList();
     }
 
-    /** @param nameOf what people call a peer */
+    /**
+     * Explains how a connection would be handled.
+     *
+     * @param nameOf returns a peer's display name
+     */
     public Explanation explain(Question question, Function<NodeId, String> nameOf) {
         Snapshot snapshot = snapshots.get();
-        int way = inspection.interfaceTo(question.client()).orElse(0);
-        // A listener without an address belongs to an interface, and the client most likely comes by that of the route
-        // to it.
+        int routeInterface = inspection.interfaceTo(question.client()).orElse(0);
+        // A listener without an address is bound to an interface. The client most likely arrives on the interface of
+        // the route back to it.
         List<HookStatus> hooks = snapshot.hooks().stream()
                 .filter(hook -> hook.attached().isPresent())
-                .sorted(Comparator.comparing((HookStatus hook) -> hook.index() != way)
+                .sorted(Comparator.comparing((HookStatus hook) -> hook.index() != routeInterface)
                         .thenComparing(hook -> !hook.purposes().contains(Snapshot.Purpose.LISTEN)))
                 .toList();
         if (hooks.isEmpty()) {
@@ -102,10 +106,10 @@ public record Diagnosis(
         }
         HookStatus hook = hooks.getFirst();
         String arrival = "by " + hook.interfaceName()
-                + (hook.index() == way
+                + (hook.index() == routeInterface
                         ? ""
                         : ", if at all: this host's route to the client takes another interface, to which Weir is not attached, or there is none");
         return new Explainer(snapshot, question, inspection.predict(question, hook.index()))
-                .explanation(arrival, nameOf, lately(question));
+                .explanation(arrival, nameOf, recentFailures(question));
     }
 }

@@ -23,7 +23,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 
-/** Puts a prediction of the data path into words, with the names and rules of the configuration. It decides nothing itself. */
+/**
+ * Describes a prediction of the data path in words, using the names and rules of the configuration. It makes no
+ * decisions itself.
+ */
 final class Explainer {
 
     static final Map<String, String> REFUSALS = Map.ofEntries(
@@ -66,7 +69,7 @@ final class Explainer {
         this.prediction = prediction;
     }
 
-    /** @param failures of this client in the last minutes, in words */
+    /** @param failures descriptions of this client's recent failures */
     Explanation explanation(String arrival, Function<NodeId, String> nameOf, List<String> failures) {
         Optional<ProxyStatus> proxy =
                 prediction.proxy().map(snapshot.proxyNames()::get).flatMap(snapshot::proxy);
@@ -93,7 +96,7 @@ final class Explainer {
             prediction.target().ifPresent(chosen -> step("target", chosen.toString()));
             step("refused", reason + ": " + REFUSALS.getOrDefault(reason, "see /usr/share/doc/weir/docs/reasons.md"));
         } else {
-            way(shares, proxy);
+            addPath(shares, proxy);
         }
         failures.forEach(text -> step("lately", text));
         return new Explanation(
@@ -109,7 +112,10 @@ final class Explainer {
                 List.copyOf(steps));
     }
 
-    /** Without a port the prediction is for one of several targets, and an obstacle on its way does not refuse the client. */
+    /**
+     * Without a client port, the prediction covers only one of several possible targets, so a problem with that target
+     * is not a refusal.
+     */
     private boolean isRefused() {
         boolean isOneOfSeveral = prediction.slots().size() > 1
                 && prediction.choice() != Prediction.Choice.CLIENT
@@ -215,7 +221,7 @@ final class Explainer {
                         .filter(_ -> allow.isPresent() || deny.isPresent()));
     }
 
-    private void way(List<Explanation.Share> shares, Optional<ProxyStatus> proxy) {
+    private void addPath(List<Explanation.Share> shares, Optional<ProxyStatus> proxy) {
         String target = prediction.target().map(Flow.Peer::toString).orElse("");
         boolean hasLimits = proxy.stream()
                 .flatMap(status -> status.proxy().groups())

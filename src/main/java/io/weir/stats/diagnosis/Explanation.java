@@ -5,18 +5,19 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What would happen to a connection now, and why.
+ * How a connection would be handled now, and why.
  *
- * @param proxy null if no listener takes it
- * @param target null if it is refused, or if that depends on the client's port and none was given
- * @param reason why it is refused, as counters name it; else null
- * @param shares of the targets, if no port was given
- * @param source the address that the target sees; null if it is the client's
- * @param nextHop null if there is no route, or the target is on this host
- * @param interfaceName by which it leaves
- * @param state of the record, if the connection exists
- * @param node the peer that carries it; null for this node
- * @param steps all of it in words, in the order of the data path
+ * @param proxy the proxy's name; null if no listener matches
+ * @param target the target; null if the connection is refused, or if the choice depends on a client port that was not
+ *     given
+ * @param reason the reason code if the connection is refused; otherwise null
+ * @param shares each target's share, if no client port was given
+ * @param source the source address that the target sees; null if it is the client's
+ * @param nextHop the next hop; null if there is no route, or the target is on this host
+ * @param interfaceName the outgoing interface
+ * @param state the flow's state, if the connection exists
+ * @param node the peer that owns the connection; null for this node
+ * @param steps the explanation in words, in the order of the data path
  */
 public record Explanation(
         Optional<String> proxy,

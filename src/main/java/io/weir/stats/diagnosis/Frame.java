@@ -19,7 +19,7 @@ public final class Frame {
     private final byte[] head;
     private final int length;
 
-    /** @param length of the whole frame */
+    /** @param length the length of the whole frame */
     public Frame(byte[] head, int length) {
         this.head = Arrays.copyOf(head, Math.min(head.length, length));
         this.length = length;
@@ -33,7 +33,7 @@ public final class Frame {
         return length;
     }
 
-    /** Its addresses, ports and flags, much as tcpdump writes them. */
+    /** A summary of addresses, ports and flags, similar to tcpdump's. */
     public String text() {
         try {
             int at = networkHeader();
@@ -52,7 +52,7 @@ public final class Frame {
         }
     }
 
-    /** The offset behind the Ethernet header and its VLAN tags. */
+    /** The offset after the Ethernet header and its VLAN tags. */
     private int networkHeader() {
         int at = ETHERNET;
         while (word(at - 2) == 0x8100 || word(at - 2) == 0x88a8) {

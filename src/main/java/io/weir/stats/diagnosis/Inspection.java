@@ -8,28 +8,28 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** Port: asks the data path what it does. Nothing here changes how it forwards. */
+/** Queries the data path without changing how it forwards. */
 public interface Inspection {
 
-    /** @param interfaceIndex by which the connection arrives */
+    /** @param interfaceIndex the interface on which the connection arrives */
     Prediction predict(Question question, int interfaceIndex);
 
-    /** The index of the interface by which this host reaches an address; that of the loopback for one of its own. */
+    /** The index of the interface on the route to an address; the loopback interface for a local address. */
     OptionalInt interfaceTo(IpAddress address);
 
-    /** Begins to copy the packets that match. Empty while another trace runs. */
+    /** Starts capturing the matching packets. Returns empty while another trace is running. */
     Optional<Trace> trace(Filter filter);
 
-    /** @param proxy its number */
+    /** @param proxy the proxy's number */
     record Filter(Optional<Cidr> client, Optional<Integer> proxy, Optional<Endpoint> target) {}
 
-    /** It ends when it is closed, and by itself a few seconds after it was last read. */
+    /** A running trace. It ends when it is closed, or a few seconds after it was last read. */
     interface Trace extends AutoCloseable {
 
         /** The packets since the last call. */
         List<TracedPacket> read();
 
-        /** How many matched but were left out, because too many came in one second. */
+        /** The number of matching packets that were skipped, because too many came in one second. */
         long omitted();
 
         @Override

@@ -11,14 +11,14 @@ import java.util.Optional;
 /**
  * What the data path would do with a connection.
  *
- * @param proxy its number; empty without a listener
- * @param target empty if none was chosen
- * @param reason why it is refused, or why it needs the kernel's help, as counters name it
- * @param isRefused whether that reason keeps it from its target
- * @param sniRoute the name of the route that its server name takes
- * @param slots how many slots of its group's table each target has, by index
- * @param source what the target sees in place of the client; its port is 0 until there is a record
- * @param record that it has already
+ * @param proxy the proxy's number; empty if no listener matches
+ * @param target the target; empty if none was chosen
+ * @param reason the reason code if the connection is refused or needs the kernel's help
+ * @param isRefused whether that reason keeps the connection from reaching its target
+ * @param sniRoute the name of the matching SNI route
+ * @param slots the number of slots that each target has in the group's table, by index
+ * @param source the translated source that the target sees; its port is 0 until a flow record exists
+ * @param record the connection's existing flow record, if any
  */
 public record Prediction(
         Optional<Integer> proxy,
@@ -32,7 +32,7 @@ public record Prediction(
         Optional<Hop> hop,
         Optional<Recorded> record) {
 
-    /** In the order of {@code enum choice_by}. */
+    /** How the target was chosen, in the order of {@code enum choice_by}. */
     public enum Choice {
         HASH,
         CLIENT,
@@ -44,10 +44,10 @@ public record Prediction(
 
     public record Hop(IpAddress address, String interfaceName) {}
 
-    /** @param owner the peer that carries it; empty for this node */
+    /** @param owner the peer that owns the connection; empty for this node */
     public record Recorded(String state, Duration age, Duration idle, Optional<NodeId> owner) {
 
-        /** The state of a connection that is over. The prediction is then about the next one from its port. */
+        /** The state of an ended connection. The prediction then applies to the next connection from the same port. */
         public static final String CLOSED = "closed";
 
         boolean isClosed() {

@@ -9,13 +9,13 @@ import java.util.Optional;
 /**
  * A connection that an operator asks about.
  *
- * @param clientPort empty for any
- * @param serverName of its TLS hello
+ * @param clientPort the client's port; empty for any port
+ * @param serverName the server name in the TLS hello
  */
 public record Question(
         Protocol protocol, IpAddress client, Optional<Integer> clientPort, Flow.Peer vip, Optional<String> serverName) {
 
-    /** The name of the route that takes all names beside this one. */
+    /** The wildcard name that covers the server name, such as {@code *.example.com} for {@code www.example.com}. */
     public Optional<String> wildcard() {
         return serverName.filter(name -> name.contains(".")).map(name -> "*" + name.substring(name.indexOf('.')));
     }

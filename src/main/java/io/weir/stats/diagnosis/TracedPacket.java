@@ -6,11 +6,11 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * A packet that has passed the data path.
+ * A packet that has passed through the data path.
  *
  * @param hook {@code xdp}, {@code tc} or {@code egress}
- * @param verdict as counters name it
- * @param out empty if it was dropped
+ * @param verdict the verdict, named as in the counters
+ * @param out the outgoing frame; empty if the packet was dropped
  */
 public record TracedPacket(
         Instant time,

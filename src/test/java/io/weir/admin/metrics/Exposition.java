@@ -10,7 +10,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Parses Prometheus's text format by its specification, without the library that wrote it. */
+/** Parses the Prometheus text format according to its specification, independently of the code that wrote it. */
 public record Exposition(List<Sample> samples, Map<String, String> types, Map<String, String> helps) {
 
     private static final Pattern SAMPLE = Pattern.compile("([a-zA-Z_:][a-zA-Z0-9_:]*)(?:\\{(.*)\\})? (\\S+)");
@@ -84,7 +84,7 @@ public record Exposition(List<Sample> samples, Map<String, String> types, Map<St
         return plain.toString();
     }
 
-    /** @param labels name, value, name, value … */
+    /** @param labels alternating label names and values */
     public double value(String name, String... labels) {
         Map<String, String> wanted = new TreeMap<>();
         for (int i = 0; i < labels.length; i += 2) {

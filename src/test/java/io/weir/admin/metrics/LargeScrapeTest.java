@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class LargeScrapeTest {
 
     @Test
-    void several_scrapes_at_once_each_get_the_whole_page_in_chunks() {
+    void concurrent_scrapes_each_get_the_whole_page_in_chunks() {
         Endpoint[] targets = IntStream.rangeClosed(1, 1000)
                 .mapToObj(port -> Endpoint.of("10.0.0.1", port))
                 .toArray(Endpoint[]::new);

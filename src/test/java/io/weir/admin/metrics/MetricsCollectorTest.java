@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The metrics in a registry of the library must be the same as the text. */
+/** A Prometheus registry must get the same metrics as the text page. */
 class MetricsCollectorTest {
 
     private static final Endpoint ONE = Endpoint.of("10.0.0.1", 8080);
@@ -63,7 +63,7 @@ class MetricsCollectorTest {
 
     @ParameterizedTest
     @EnumSource
-    void a_registry_has_the_samples_types_and_words_of_the_text(Format format) throws IOException {
+    void a_registry_has_the_same_samples_types_and_help_as_the_text_page(Format format) throws IOException {
         registry.register(metrics.collector());
         StringWriter written = new StringWriter();
         TextFormat.writeFormat(format.contentType(), written, registry.metricFamilySamples());
@@ -72,13 +72,13 @@ class MetricsCollectorTest {
         assertThat(steady(written.toString())).isEqualTo(text);
     }
 
-    /** The heap changes between two readings. */
+    /** Parses a page with the heap metrics zeroed, because they change between readings. */
     private static Exposition steady(String page) {
         return Exposition.parse(page.replaceAll("(?m)^(lb_heap_\\w+) .*", "$1 0"));
     }
 
     @Test
-    void a_metric_that_has_its_first_sample_later_is_found_by_its_name() {
+    void a_filtered_scrape_finds_a_metric_that_had_no_sample_at_registration() {
         cluster = Cluster.NONE.status();
         registry.register(metrics.collector());
         assertThat(Collections.list(registry.metricFamilySamples()))

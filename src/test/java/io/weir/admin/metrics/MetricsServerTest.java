@@ -38,7 +38,7 @@ class MetricsServerTest {
     private final MetricsServer server = start(0, Duration.ofSeconds(60));
     private final HttpClient client = HttpClient.newHttpClient();
 
-    private MetricsServer start(int port, Duration patience) {
+    private MetricsServer start(int port, Duration timeout) {
         Metrics metrics = new Metrics(
                 () -> snapshots.get(),
                 new FakeCounts(),
@@ -52,7 +52,7 @@ class MetricsServerTest {
                 Cluster.NONE::status,
                 "1");
         return new MetricsServer(
-                new ControlPlane.Metrics(true, IpAddress.parse("127.0.0.1"), port, "/metrics"), metrics, patience);
+                new ControlPlane.Metrics(true, IpAddress.parse("127.0.0.1"), port, "/metrics"), metrics, timeout);
     }
 
     @AfterEach
@@ -75,7 +75,7 @@ class MetricsServerTest {
     }
 
     @Test
-    void prometheus_gets_its_text() throws Exception {
+    void get_returns_the_prometheus_text_format_by_default() throws Exception {
         HttpResponse<String> answer = ask("GET", "/metrics?name=x");
         assertThat(answer.statusCode()).isEqualTo(200);
         assertThat(answer.headers().firstValue("Content-Type")).contains("text/plain; version=0.0.4; charset=utf-8");
@@ -84,7 +84,7 @@ class MetricsServerTest {
     }
 
     @Test
-    void who_accepts_open_metrics_gets_open_metrics() throws Exception {
+    void open_metrics_is_returned_if_the_client_accepts_it() throws Exception {
         HttpResponse<String> answer = ask(
                 "GET",
                 "/metrics",
@@ -96,7 +96,7 @@ class MetricsServerTest {
     }
 
     @Test
-    void head_answers_what_get_would_without_the_text() throws Exception {
+    void head_returns_the_content_length_without_a_body() throws Exception {
         HttpResponse<String> answer = ask("HEAD", "/metrics");
         assertThat(answer.statusCode()).isEqualTo(200);
         assertThat(answer.headers().firstValue("Content-Length"))
@@ -105,7 +105,7 @@ class MetricsServerTest {
     }
 
     @Test
-    void nothing_else_is_there() throws Exception {
+    void other_methods_and_paths_are_refused() throws Exception {
         for (String method : List.of("POST", "PUT", "DELETE", "OPTIONS", "TRACE", "NONSENSE")) {
             HttpResponse<String> answer = ask(method, "/metrics");
             assertThat(answer.statusCode()).as(method).isEqualTo(405);
@@ -117,7 +117,7 @@ class MetricsServerTest {
     }
 
     @Test
-    void what_cannot_be_read_is_an_error_and_the_next_is_answered() throws Exception {
+    void a_failed_read_returns_503_and_the_next_scrape_succeeds() throws Exception {
         snapshots = () -> {
             throw new IllegalStateException("the maps are gone");
         };
@@ -127,9 +127,9 @@ class MetricsServerTest {
         assertThat(ask("GET", "/metrics").statusCode()).isEqualTo(200);
     }
 
-    /** Each waits for as long as it is let, and more than there is room for come. */
+    /** Opens more stalled connections than the server's limit. */
     @Test
-    void those_who_never_finish_their_request_do_not_keep_others_away() throws Exception {
+    void unfinished_requests_time_out_and_do_not_block_other_clients() throws Exception {
         List<Socket> dripping = new ArrayList<>();
         try (MetricsServer impatient = start(0, Duration.ofSeconds(1))) {
             URI url = URI.create(impatient.url());
@@ -142,7 +142,7 @@ class MetricsServerTest {
                 socket.setSoTimeout(60_000);
                 assertThat(isEnded(socket)).isTrue();
             }
-            // A busy machine may take longer over an answer than this server has patience with anybody.
+            // On a busy machine a response can take longer than this server's timeout, so retry.
             Await.until("somebody is answered", () -> isAnswered(impatient));
         } finally {
             for (Socket socket : dripping) {
@@ -171,7 +171,7 @@ class MetricsServerTest {
     }
 
     @Test
-    void a_port_in_use_is_said_with_what_to_do() {
+    void a_port_in_use_is_reported_with_advice() {
         int port = URI.create(server.url()).getPort();
         assertThatThrownBy(() -> start(port, Duration.ofSeconds(60)))
                 .isInstanceOf(IllegalStateException.class)

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The text for snapshots and counters that the test makes. */
+/** The metrics page for hand-made snapshots and counters. */
 class MetricsTest {
 
     private static final Endpoint ONE = Endpoint.of("10.0.0.1", 8080);
@@ -177,7 +177,7 @@ class MetricsTest {
     }
 
     @Test
-    void reloads_are_counted_by_how_they_ended_and_the_last_good_one_has_its_time() {
+    void reloads_are_counted_by_result_with_the_time_of_the_last_success() {
         assertThat(read().value("lb_config_last_reload_successful")).isEqualTo(1);
         assertThat(read().value("lb_config_last_reload_success_timestamp_seconds"))
                 .isEqualTo(1_000.5);
@@ -194,7 +194,7 @@ class MetricsTest {
     }
 
     @Test
-    void traffic_is_told_of_targets_and_openings_of_a_proxys_targets() {
+    void traffic_is_reported_per_target_and_new_connections_per_proxy_and_target() {
         Exposition text = read();
         assertThat(text.value("lb_connections_active", "target_ip", "10.0.0.1", "target_port", "8080"))
                 .isEqualTo(3);
@@ -208,7 +208,7 @@ class MetricsTest {
     }
 
     @Test
-    void refused_requests_are_told_by_reason() {
+    void refused_admin_requests_are_reported_by_reason() {
         assertThat(read().value("lb_admin_refused_total", "reason", "wrong_key"))
                 .isEqualTo(3);
         assertThat(read().value("lb_admin_refused_total", "reason", "foreign_address"))
@@ -216,7 +216,7 @@ class MetricsTest {
     }
 
     @Test
-    void connections_that_a_target_has_now_are_told_of_each_proxy_they_came_by() {
+    void open_connections_are_reported_per_proxy_and_target() {
         Exposition text = read();
         assertThat(value(text, "lb_backend_connections", of("web", ONE))).isEqualTo(2);
         assertThat(value(text, "lb_backend_connections", of("guarded", ONE))).isEqualTo(1);
@@ -256,7 +256,7 @@ class MetricsTest {
     }
 
     @Test
-    void health_is_the_operators_word_then_the_checks_and_good_until_known() {
+    void forced_health_overrides_checks_and_unknown_health_counts_as_healthy() {
         assertThat(value(read(), "lb_backend_health", of("web", ONE))).isZero();
         assertThat(value(read(), "lb_backend_health", of("web", TWO))).isEqualTo(1);
 
@@ -270,7 +270,7 @@ class MetricsTest {
     }
 
     @Test
-    void circuits_are_told_of_where_there_are_circuit_breakers() {
+    void circuit_metrics_exist_only_for_targets_with_a_circuit_breaker() {
         assertThat(value(read(), "lb_circuit_breaker_state", of("guarded", ONE)))
                 .isEqualTo(2);
         assertThat(value(read(), "lb_circuit_breaker_error_rate", of("guarded", ONE)))
@@ -282,7 +282,7 @@ class MetricsTest {
     }
 
     @Test
-    void checks_are_in_the_bucket_of_the_time_they_took() {
+    void check_durations_are_counted_in_the_matching_bucket() {
         String name = "lb_health_check_latency_seconds";
         assertHistogram(
                 name, new String[] {"proxy_name", "web", "target_id", "10.0.0.1:8080"}, "0.005", "0.01", 20.007);
@@ -292,7 +292,7 @@ class MetricsTest {
     }
 
     @Test
-    void answers_to_a_syn_are_in_the_bucket_of_the_time_they_took() {
+    void handshake_latencies_are_counted_in_the_matching_bucket() {
         assertHistogram(
                 "lb_backend_latency_seconds",
                 new String[] {"target_ip", "10.0.0.1", "target_port", "8080"},
@@ -301,7 +301,7 @@ class MetricsTest {
                 2.003);
     }
 
-    /** Of two values, of which one is between these bounds and the other beyond all. */
+    /** Asserts a histogram of two values: one between the given bounds, and one above all bounds. */
     private void assertHistogram(String name, String[] labels, String above, String atMost, double sum) {
         Exposition text = read();
         Map.of(above, 0, atMost, 1, "+Inf", 2)
@@ -315,7 +315,7 @@ class MetricsTest {
     }
 
     @Test
-    void names_with_quotes_backslashes_and_line_breaks_are_read_back_as_they_are() {
+    void label_values_with_quotes_backslashes_and_newlines_survive_a_round_trip() {
         Exposition text = read();
         assertThat(text.value("lb_info", "version", "1.2.3-\"x\\y\"")).isEqualTo(1);
         assertThat(text.value("lb_xdp_mode", "interface", Snapshots.HOSTILE, "mode", "native"))
@@ -325,7 +325,7 @@ class MetricsTest {
     }
 
     @Test
-    void a_counter_goes_on_when_its_targets_index_is_given_anew() {
+    void a_counter_does_not_decrease_when_its_target_gets_a_new_index() {
         read();
         counted.put(1, 0, 2);
         counted.connect(1, 1, 1, 0);
@@ -350,14 +350,14 @@ class MetricsTest {
     }
 
     @Test
-    void a_target_that_left_its_proxy_is_counted_while_it_has_connections() {
+    void a_removed_target_is_reported_while_it_has_connections() {
         snapshot = new Snapshots().proxy(1, "web", 2, TWO).left(1, ONE).done();
         assertThat(read().value("lb_packets_total", ONE_FORWARD)).isEqualTo(10);
         assertThat(value(read(), "lb_new_connections_total", of("web", ONE))).isEqualTo(8);
     }
 
     @Test
-    void an_open_metrics_text_ends_with_its_mark() {
+    void the_open_metrics_page_ends_with_eof() {
         String text = metrics.text(Format.OPEN_METRICS);
         assertThat(text).endsWith("# EOF\n");
         Exposition read = Exposition.parse(text);
@@ -366,12 +366,12 @@ class MetricsTest {
     }
 
     @Test
-    void without_a_cluster_there_is_the_number_that_says_so() {
+    void cluster_up_is_zero_without_a_cluster() {
         assertThat(read().value("lb_cluster_up")).isZero();
     }
 
     @Test
-    void a_cluster_is_told_with_its_nodes_what_is_held_ready_and_what_was_refused() {
+    void cluster_metrics_report_nodes_replication_and_refusals() {
         cluster = CannedCluster.of(ClusterNode.State.DEAD);
         Exposition text = read();
         assertThat(text.value("lb_cluster_up")).isEqualTo(1);
@@ -400,7 +400,7 @@ class MetricsTest {
     }
 
     @Test
-    void each_metric_stands_in_the_manual_and_each_of_the_manual_is_there() throws IOException {
+    void the_manual_lists_exactly_the_published_metrics() throws IOException {
         counted.failures.add(DENIED);
         cluster = CannedCluster.of(ClusterNode.State.ALIVE);
         String page = Files.readString(Path.of("docs/metrics.md"));
@@ -416,7 +416,7 @@ class MetricsTest {
     }
 
     @Test
-    void a_target_has_the_ports_of_each_source_address_of_its_family() {
+    void the_source_port_limit_counts_only_addresses_of_the_targets_family() {
         snapshot = new Snapshots()
                 .proxy(1, "web", 1, ONE)
                 .fullNat("10.0.0.81", "10.0.0.82", "fd00::81")
@@ -433,14 +433,14 @@ class MetricsTest {
     }
 
     @Test
-    void promtool_has_nothing_to_find_fault_with(@TempDir Path directory) throws IOException {
+    void promtool_accepts_the_page(@TempDir Path directory) throws IOException {
         cluster = CannedCluster.of(ClusterNode.State.ALIVE);
         Path file = Files.writeString(directory.resolve("metrics"), metrics.text(Format.PROMETHEUS));
         assertThat(Run.shell("promtool check metrics < " + file)).isEmpty();
     }
 
     @Test
-    void hellos_begin_at_zero_and_do_not_fall_when_their_proxy_gets_another_number() {
+    void hello_counters_start_at_zero_and_do_not_decrease_when_the_proxy_is_renumbered() {
         assertThat(metrics.text(Format.PROMETHEUS).lines())
                 .filteredOn(line -> line.startsWith("lb_tls_hellos_total"))
                 .hasSize(9)

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class MetricsTextTest {
 
     @Test
-    void a_label_in_any_script_comes_out_whole_after_many_parts_of_ascii() {
+    void non_ascii_labels_are_encoded_correctly_after_many_ascii_chunks() {
         MetricFamily family = new MetricFamily.Page().gauge("lb_test", "A test.", "name");
         for (int i = 0; i < 10_000; i++) {
             family.add(i, "plain-" + i);

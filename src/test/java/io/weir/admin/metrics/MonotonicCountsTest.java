@@ -14,26 +14,26 @@ class MonotonicCountsTest {
     }
 
     @Test
-    void what_is_counted_is_what_is_shown() {
+    void increasing_counts_are_published_unchanged() {
         assertThat(settle(Map.of(1, row(5, 50)))).containsExactly(5, 50);
         assertThat(settle(Map.of(1, row(6, 50)))).containsExactly(6, 50);
     }
 
     @Test
-    void places_of_one_counter_are_added_up() {
+    void the_slots_of_one_counter_are_summed() {
         assertThat(settle(Map.of(1, row(5, 50), 2, row(1, 1)))).containsExactly(6, 51);
         assertThat(settle(Map.of(2, row(2, 2)))).containsExactly(7, 52);
     }
 
     @Test
-    void a_place_that_begins_anew_goes_on_from_where_it_was() {
+    void a_reset_slot_continues_from_its_previous_value() {
         settle(Map.of(1, row(5, 50)));
         assertThat(settle(Map.of(1, row(1, 60)))).containsExactly(6, 110);
         assertThat(settle(Map.of(1, row(2, 70)))).containsExactly(7, 120);
     }
 
     @Test
-    void who_comes_back_at_another_place_goes_on_from_where_it_was() {
+    void a_key_that_returns_in_another_slot_continues_from_its_previous_value() {
         settle(Map.of(1, row(5, 50)));
         assertThat(counts.settle(Map.of())).isEmpty();
         assertThat(counts.settle(Map.of("other", Map.of(1, row(9, 9)))).get("other"))
@@ -43,7 +43,7 @@ class MonotonicCountsTest {
     }
 
     @Test
-    void those_who_never_come_back_are_not_remembered_for_ever() {
+    void only_a_limited_number_of_removed_keys_is_remembered() {
         settle(Map.of(1, row(5, 50)));
         for (int i = 0; i <= 16_384; i++) {
             counts.settle(Map.of("other " + i, Map.of(1, row(1, 1))));

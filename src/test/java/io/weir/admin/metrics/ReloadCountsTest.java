@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class ReloadCountsTest {
 
     @Test
-    void a_refused_reload_names_the_typo_and_not_its_consequence_and_says_what_to_do() {
+    void a_refused_reload_reports_the_typo_instead_of_its_follow_up_error() {
         List<String> errors = catchThrowableOfType(ConfigException.class, () -> ConfigFile.parse("""
                 {:proxies [{:name "web" :default-target {:ip "10.0.0.1" :port 80}
                             :lisen {:interfaces ["eth0"] :port 80}}]}""", "weir.edn"))

@@ -34,10 +34,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** An engine's snapshots, put together by hand. */
+/** Builds engine snapshots for tests. */
 public final class Snapshots {
 
-    /** Interface names may have quotes and backslashes; a line break stands for what nobody thought of. */
+    /** An interface name with characters that need escaping: a quote, a backslash and a newline. */
     static final String HOSTILE = "e\"t\\h\n0";
 
     private final List<ProxyStatus> proxies = new ArrayList<>();
@@ -45,7 +45,7 @@ public final class Snapshots {
     private final Map<Integer, String> names = new HashMap<>();
     private Conditions conditions = conditions(Map.of(), Map.of(), Map.of());
 
-    /** @param targets with the indices from this one on */
+    /** Adds a proxy whose targets get consecutive indices from {@code firstIndex}. */
     public Snapshots proxy(int number, String name, int firstIndex, Endpoint... targets) {
         List<Target> group = new ArrayList<>();
         List<TargetStatus> statuses = new ArrayList<>();
@@ -114,7 +114,7 @@ public final class Snapshots {
         return new TargetStatus(target, endpoint, index, 1, new Weights.Reason.Configured());
     }
 
-    /** Still carries connections. */
+    /** Adds a target that was removed from its proxy but still has connections. */
     Snapshots left(int index, Endpoint target) {
         targets.put(index, target);
         return this;

@@ -11,7 +11,7 @@ import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 
-/** An OpenAPI document, to check requests and answers against it. */
+/** Validates requests and responses against an OpenAPI document. */
 final class Contract {
 
     private static final SchemaRegistry REGISTRY =

@@ -41,7 +41,7 @@ class ContractTest {
         rig.close();
     }
 
-    /** A request and the expected status. Together they use every route. */
+    /** A request and its expected status. The calls together cover every route. */
     record Call(String method, String template, String path, String body, int status) {}
 
     private static final List<Call> CALLS = calls();
@@ -234,7 +234,7 @@ class ContractTest {
     }
 
     @Test
-    void every_route_is_described_and_every_answer_has_its_schema() {
+    void every_route_is_documented_and_its_response_matches_the_schema() {
         Set<String> unused = new HashSet<>(described());
         rig.flows.add(3);
         rig.failures.add(Failure.REFUSED, 40_000, Instant.now());
@@ -252,12 +252,12 @@ class ContractTest {
             contract.assertFits(
                     contract.answerOf(operation, response.statusCode()), Rig.json(response), call.toString());
         }
-        assertThat(unused).containsExactly("GET /api/v1/events"); // a stream without an end: EventsTest
+        assertThat(unused).containsExactly("GET /api/v1/events"); // an endless stream, covered by EventsTest
     }
 
-    /** The table of routes is the reference, not the document. */
+    /** Checks the document against the route table, so that an undocumented route is found. */
     @Test
-    void the_document_has_the_routes_of_the_table() {
+    void the_document_has_exactly_the_routes_of_the_route_table() {
         List<String> table = rig.table().routes().stream()
                 .map(route -> route.method() + " " + route.path())
                 .toList();
@@ -265,7 +265,7 @@ class ContractTest {
     }
 
     @Test
-    void each_path_stands_in_the_manual_and_each_of_the_manual_is_there() throws IOException {
+    void the_manual_lists_exactly_the_paths_of_the_api() throws IOException {
         String page = Files.readString(Path.of("docs/admin-api.md"));
         String table =
                 page.substring(page.indexOf("\n| path, after `/api/v1` |"), page.indexOf("\n`GET /health` answers"));
@@ -275,7 +275,8 @@ class ContractTest {
                     .matcher(row.split("\\|")[1])
                     .results()
                     .forEach(path -> documented.add(
-                            path.group().contains("…") // another ending of the previous path in the manual
+                            path.group().contains("…") // the manual abbreviates a path that differs from the previous
+                                    // one only in its last segment
                                     ? documented.getLast().replaceFirst("/[^/]*$", path.group(1))
                                     : path.group(1)));
         }
@@ -288,7 +289,7 @@ class ContractTest {
     }
 
     @Test
-    void a_refusal_has_the_schema_of_errors() {
+    void error_responses_match_the_error_schema() {
         JsonNode schema = contract.answerOf(contract.operation("GET", "/api/v1/status"), 404);
         for (String path : List.of("/api/v1/none", "/api/v1/proxies/none")) {
             contract.assertFits(schema, Rig.json(rig.get(path)), path);
@@ -296,9 +297,9 @@ class ContractTest {
         contract.assertFits(schema, Rig.json(rig.post("/api/v1/proxies", "{}")), "{}");
     }
 
-    /** The rules of a usual OpenAPI linter. */
+    /** Applies the usual rules of OpenAPI linters. */
     @Test
-    void the_document_is_tidy() {
+    void the_document_passes_lint_rules() {
         assertThat(document.path("openapi").asText()).isEqualTo("3.1.0");
         Set<String> names = new HashSet<>();
         document.path("paths")
@@ -342,7 +343,7 @@ class ContractTest {
 
     @ParameterizedTest
     @MethodSource("examples")
-    void the_schema_of_configurations_takes_the_examples(Path file) {
+    void the_example_configurations_match_the_configuration_schema(Path file) {
         JsonNode json = ApiJson.node(new io.weir.node.reload.FileCodec().tree(io.weir.config.ConfigFile.load(file)));
         ObjectNode schema = MAPPER.createObjectNode().put("$ref", "#/components/schemas/Configuration");
         contract.assertFits(schema, json, file.toString());

@@ -93,7 +93,7 @@ class FuzzTest {
             "{}");
 
     @Test
-    void no_request_breaks_the_node_and_a_refused_one_changes_nothing() {
+    void random_requests_cause_no_internal_error_and_refused_ones_change_nothing() {
         Seed.times(1, random -> {
             try (Rig rig = new Rig()) {
                 RouteTable table = rig.table();
@@ -139,8 +139,8 @@ class FuzzTest {
         if (status >= 400 || route.isPresent()) {
             JsonNode operation = route.map(
                             found -> contract.operation(found.method().name(), found.path()))
-                    .orElseGet(
-                            () -> contract.operation("GET", "/api/v1/status")); // whose errors have the common format
+                    .orElseGet(() ->
+                            contract.operation("GET", "/api/v1/status")); // any operation has the common error schema
             contract.assertFits(contract.answerOf(operation, status), Rig.json(response), what);
         }
     }

@@ -29,7 +29,7 @@ class AdminApiTest {
     }
 
     @Test
-    void status_says_what_is_so() {
+    void status_reports_the_nodes_state() {
         JsonNode status = Rig.json(rig.get("/api/v1/status"));
 
         assertThat(status.path("running").asBoolean()).isTrue();
@@ -60,7 +60,7 @@ class AdminApiTest {
     }
 
     @Test
-    void what_config_prints_can_be_posted_back() {
+    void a_proxy_from_get_config_can_be_posted_back() {
         JsonNode printed = Rig.json(rig.get("/api/v1/config")).path("proxies").get(0);
         assertThat(Rig.json(rig.get("/api/v1/proxies/web")).path("config")).isEqualTo(printed);
 
@@ -72,7 +72,7 @@ class AdminApiTest {
     }
 
     @Test
-    void routes_come_and_go_by_their_source() {
+    void source_routes_are_added_changed_and_removed() {
         HttpResponse<String> added = rig.post(
                 "/api/v1/proxies/web/routes",
                 "{\"source\": \"10.20.0.0/16\", \"target\": {\"ip\": \"10.0.0.5\", \"port\": 80}}");
@@ -103,7 +103,7 @@ class AdminApiTest {
     }
 
     @Test
-    void interfaces_are_attached_and_taken_off() {
+    void interfaces_are_attached_and_detached() {
         assertThat(rig.post("/api/v1/interfaces", "{\"interfaces\": [\"eth1\"]}")
                         .statusCode())
                 .isEqualTo(200);
@@ -123,7 +123,7 @@ class AdminApiTest {
     }
 
     @Test
-    void limits_of_new_connections_are_set_one_by_one_and_taken_away_together() {
+    void rate_limits_are_set_separately_and_removed_together() {
         rig.post("/api/v1/rate-limits/source", "{\"requests-per-sec\": 100, \"burst\": 200}");
         JsonNode both = Rig.json(rig.post("/api/v1/rate-limits/backend", "{\"requests-per-sec\": 7, \"burst\": 9}"));
 
@@ -163,7 +163,8 @@ class AdminApiTest {
                 "PUT | /api/v1/proxies/web/targets | {\"host\": \"a.example\"} | 422 | invalid",
                 "POST | /api/v1/proxies/web/sni-routes | {} | 422 | invalid"
             })
-    void what_cannot_be_done_is_refused_with_a_code(String method, String path, String body, int status, String code) {
+    void invalid_requests_get_a_status_and_an_error_code(
+            String method, String path, String body, int status, String code) {
         HttpResponse<String> response = rig.send(method, path, Optional.ofNullable(body));
 
         assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
@@ -174,7 +175,7 @@ class AdminApiTest {
     }
 
     @Test
-    void conflicts_are_told_from_mistakes() {
+    void duplicate_names_and_listener_conflicts_have_distinct_codes() {
         rig.post("/api/v1/proxies", API_PROXY);
         assertThat(Rig.json(rig.post("/api/v1/proxies", API_PROXY)).path("code").asText())
                 .isEqualTo("duplicate-name");
@@ -184,7 +185,7 @@ class AdminApiTest {
     }
 
     @Test
-    void every_mistake_of_a_body_is_told_with_its_path() {
+    void every_error_in_a_body_is_reported_with_its_path() {
         JsonNode error = Rig.json(rig.post("/api/v1/proxies", """
                 {"name": "api", "listen": {"interfaces": ["eth0"], "port": 0, "protocols": ["sctp"]},
                  "default-target": [{"ip": "10.0.0.1", "port": 80, "weight": 50}, {"ip": "10.0.0.x", "port": 80, "weight": 50}],
@@ -196,7 +197,7 @@ class AdminApiTest {
     }
 
     @Test
-    void the_kernel_s_refusal_is_a_503_and_the_node_is_not_ready() {
+    void a_kernel_error_returns_503_and_makes_the_node_unready() {
         assertThat(rig.get("/ready").statusCode()).isEqualTo(200);
         rig.dataplane.refuses = _ -> true;
         rig.dataplane.refusal = _ -> "no memory";
@@ -211,7 +212,7 @@ class AdminApiTest {
     }
 
     @Test
-    void a_node_that_waits_for_its_first_health_checks_lives_but_is_not_ready() {
+    void a_node_waiting_for_its_first_health_checks_is_alive_but_not_ready() {
         rig.firstChecks = Optional.of("the first health checks have no results yet");
 
         HttpResponse<String> ready = rig.get("/ready");
@@ -222,7 +223,7 @@ class AdminApiTest {
     }
 
     @Test
-    void head_and_options_answer_for_a_path() {
+    void head_and_options_are_supported() {
         HttpResponse<String> head = rig.send("HEAD", "/api/v1/status", Optional.empty());
         assertThat(head.statusCode()).isEqualTo(200);
         assertThat(head.body()).isEmpty();
@@ -237,7 +238,7 @@ class AdminApiTest {
     }
 
     @Test
-    void a_body_is_json_and_not_too_large() {
+    void bodies_that_are_not_json_too_large_or_too_deep_are_refused() {
         assertThat(rig.post("/api/v1/proxies", API_PROXY, "Content-Type", "text/plain")
                         .statusCode())
                 .isEqualTo(415);
@@ -247,7 +248,7 @@ class AdminApiTest {
     }
 
     @Test
-    void a_port_in_use_is_said() {
+    void a_port_in_use_is_reported() {
         int port = Integer.parseInt(rig.admin.url().replaceFirst(".*:", ""));
         var taken = new io.weir.model.AdminApi(
                 true,

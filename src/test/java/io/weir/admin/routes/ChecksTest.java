@@ -65,7 +65,7 @@ class ChecksTest {
                 ", \"timeout-ms\": 60000, \"verify-tls\": true, \"interval-ms\": 60000, \"healthy-threshold\": 1 | true",
                 ", \"type\": \"https\"                       | false"
             })
-    void any_address_is_checked_once_as_the_caller_wants_it(String options, boolean passes) {
+    void any_address_can_be_checked_once_with_custom_options(String options, boolean passes) {
         String target = "127.0.0.1:" + server.getAddress().getPort();
         var answer = rig.post("/api/v1/checks", "{\"target\": \"" + target + "\"" + options + "}");
         assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
@@ -92,14 +92,14 @@ class ChecksTest {
                 "{\"target\": \"127.0.0.1:1\", \"host\": \"a b\"}            | host",
                 "{\"target\": \"127.0.0.1:1\", \"prot\": 80}                 | prot"
             })
-    void what_is_wrong_with_a_check_is_named(String body, String path) {
+    void an_invalid_check_is_refused_with_the_path_of_the_error(String body, String path) {
         var answer = rig.post("/api/v1/checks", body);
         assertThat(answer.statusCode()).as(answer.body()).isEqualTo(422);
         assertThat(Rig.json(answer).path("details").findValuesAsText("path")).contains(path);
     }
 
     @Test
-    void a_check_that_names_a_proxy_begins_with_that_of_its_target() {
+    void a_check_with_a_proxy_defaults_to_the_targets_configured_check() {
         String target = "127.0.0.1:" + server.getAddress().getPort();
         String check = "{\"type\": \"http\", \"path\": \"/by-host\", \"host\": \"app.example\"}";
         String proxy = "{\"name\": \"own\", \"listen\": {\"interfaces\": [\"eth0\"], \"port\": 81}, \"default-target\":"
@@ -117,7 +117,7 @@ class ChecksTest {
     }
 
     @Test
-    void latencies_are_told_by_target() {
+    void latencies_are_reported_per_target() {
         assertThat(Rig.json(rig.get("/api/v1/latencies"))).isEmpty();
         rig.latencies.put(
                 Endpoint.parse("10.0.0.1:8080"),

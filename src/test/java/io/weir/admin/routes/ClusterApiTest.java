@@ -33,7 +33,7 @@ class ClusterApiTest {
     }
 
     @Test
-    void a_node_without_a_cluster_says_so_and_has_nothing_to_synchronise_with() {
+    void without_a_cluster_the_status_is_disabled_and_sync_is_refused() {
         assertThat(get("status").path("status").asText()).isEqualTo("disabled");
         assertThat(get("status").path("node-id").isNull()).isTrue();
         assertThat(get("status").path("cluster-size").asInt()).isZero();
@@ -46,7 +46,7 @@ class ClusterApiTest {
     }
 
     @Test
-    void a_node_is_not_ready_while_its_peers_connections_are_not_drawn() {
+    void a_node_is_not_ready_until_it_has_the_connections_of_its_peers() {
         rig.cluster.waitFor("the connections of lb-2 are not drawn yet");
         HttpResponse<String> refused = rig.get("/ready");
         assertThat(refused.statusCode()).isEqualTo(503);
@@ -54,7 +54,7 @@ class ClusterApiTest {
     }
 
     @Test
-    void the_status_has_the_nodes_name_and_how_many_take_part() {
+    void the_status_reports_the_node_id_cluster_size_and_counters() {
         rig.cluster.join();
         JsonNode status = get("status");
         assertThat(status.path("status").asText()).isEqualTo("running");
@@ -75,7 +75,7 @@ class ClusterApiTest {
     }
 
     @Test
-    void each_node_has_its_state_and_what_is_held_ready_for_it() {
+    void each_node_is_listed_with_its_state_and_replicated_connections() {
         rig.cluster.join();
         JsonNode nodes = get("nodes");
         assertThat(nodes.fieldNames()).toIterable().containsExactly("lb-1", "lb-2", "lb-3");
@@ -88,7 +88,7 @@ class ClusterApiTest {
     }
 
     @Test
-    void the_synchronisation_is_told_by_peer_and_is_complete_when_all_agree() {
+    void the_sync_state_is_reported_per_peer() {
         rig.cluster.join();
         JsonNode sync = get("sync");
         assertThat(sync.path("in-sync").asBoolean()).isFalse();
@@ -100,7 +100,7 @@ class ClusterApiTest {
 
     @ParameterizedTest
     @MethodSource("facts")
-    void a_fact_is_said_to_all_nodes(String body, Decision decision) {
+    void a_posted_fact_is_broadcast_to_all_nodes(String body, Decision decision) {
         String target = "\"proxy\": \"web\", \"target\": \"10.0.0.1:8080\", ";
         HttpResponse<String> answer = rig.post("/api/v1/cluster/broadcast", "{" + target + body + "}");
         assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
@@ -124,7 +124,7 @@ class ClusterApiTest {
     }
 
     @Test
-    void a_fact_that_is_none_is_not_said() {
+    void an_invalid_fact_is_not_broadcast() {
         String target = "{\"proxy\": \"web\", \"target\": \"10.0.0.1:8080\", ";
         assertThat(rig.post("/api/v1/cluster/broadcast", target + "\"fact\": \"odd\"}")
                         .statusCode())
@@ -136,7 +136,7 @@ class ClusterApiTest {
     }
 
     @Test
-    void a_synchronisation_says_with_whom_it_did_not_come_to_agree() {
+    void a_sync_names_the_peers_that_are_still_behind() {
         rig.cluster.join();
         JsonNode done = Rig.json(rig.post("/api/v1/cluster/sync", ""));
         assertThat(done.path("success").asBoolean()).isTrue();
@@ -150,7 +150,7 @@ class ClusterApiTest {
     }
 
     @Test
-    void a_synchronisation_with_a_peer_that_dies_meanwhile_is_not_complete() {
+    void a_sync_fails_if_a_peer_dies_during_it() {
         rig.cluster.join();
         rig.cluster.lose(CannedCluster.THIRD);
         JsonNode done = Rig.json(rig.post("/api/v1/cluster/sync", ""));

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Ten connections over HTTP, five to each of two targets. */
+/** The connection routes, with ten connections: five to each of two targets. */
 class ConnectionsApiTest {
 
     private final Rig rig = new Rig();
@@ -28,7 +28,7 @@ class ConnectionsApiTest {
     }
 
     @Test
-    void the_pages_together_are_all_connections() {
+    void paging_returns_every_connection_once() {
         List<String> clients = new ArrayList<>();
         String after = "";
         do {
@@ -43,7 +43,7 @@ class ConnectionsApiTest {
     }
 
     @Test
-    void filters_choose() {
+    void filters_select_the_matching_connections() {
         assertThat(Rig.json(rig.get("/api/v1/connections/count")).path("count").asInt())
                 .isEqualTo(10);
         assertThat(Rig.json(rig.get("/api/v1/connections/count?target=10.0.0.1:8080"))
@@ -65,7 +65,7 @@ class ConnectionsApiTest {
     }
 
     @Test
-    void statistics_have_the_sums() {
+    void stats_sum_the_connections_and_their_traffic() {
         JsonNode stats = Rig.json(rig.get("/api/v1/connections/stats"));
         assertThat(stats.path("total-connections").asInt()).isEqualTo(10);
         assertThat(stats.path("total-bytes-forward").asInt()).isEqualTo(1000);
@@ -74,7 +74,7 @@ class ConnectionsApiTest {
     }
 
     @Test
-    void connections_are_ended_by_filter_and_all_of_them_only_when_that_is_said() {
+    void ending_connections_needs_a_filter_or_the_all_flag() {
         assertThat(rig.delete("/api/v1/connections").statusCode()).isEqualTo(422);
         assertThat(rig.flows.table).hasSize(10);
         assertThat(Rig.json(rig.delete("/api/v1/connections?target=10.0.0.2:8080"))
@@ -91,7 +91,7 @@ class ConnectionsApiTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"limit=0", "limit=1001", "limit=x", "after=x", "target=x", "client=x", "protocol=x", "state=x"})
-    void a_query_that_is_no_good_is_refused(String query) {
+    void an_invalid_query_is_refused(String query) {
         assertThat(rig.get("/api/v1/connections?" + query).statusCode()).isEqualTo(422);
     }
 }

@@ -33,7 +33,7 @@ class CountsTest {
     void a_row_has_only_the_connections_and_traffic_of_its_own_proxy() {
         Snapshot snapshot = rig.operations.status();
         int index = indexOf(snapshot, "10.0.0.2:8080");
-        rig.counted.put(index, 83, 5000); // with those of other proxies
+        rig.counted.put(index, 83, 5000); // includes the traffic of other proxies
         rig.counted.put(snapshot.proxies().getFirst().number(), index, 3, 200);
         rig.counted.put(indexOf(snapshot, "10.0.0.1:8080"), 1, 10);
         rig.counted.connect(snapshot.proxies().getFirst().number(), index, 7, 3);
@@ -59,7 +59,7 @@ class CountsTest {
     }
 
     @Test
-    void the_status_names_what_was_not_plainly_forwarded_and_leaves_out_what_never_happened() {
+    void the_status_lists_only_verdicts_with_a_nonzero_count() {
         JsonNode verdicts = Rig.json(rig.get("/api/v1/status")).path("verdicts");
 
         assertThat(verdicts).hasSize(1);
@@ -69,7 +69,7 @@ class CountsTest {
     }
 
     @Test
-    void a_large_answer_comes_smaller_to_who_takes_it_so() throws IOException {
+    void large_responses_are_gzipped_if_accepted() throws IOException {
         try (CrowdedRig crowd = new CrowdedRig()) {
             byte[] plain = bytes(crowd, "/api/v1/health", "identity");
             byte[] small = bytes(crowd, "/api/v1/health", "br, gzip;q=0.5");

@@ -32,8 +32,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** GET events over a socket, as a browser reads it. */
-@Timeout(180) // only ends a hang; the time depends on the machine
+/** Reads the event stream over a raw socket, as a browser would. */
+@Timeout(180) // only a guard against hangs
 class EventsTest {
 
     private final Rig rig = new Rig();
@@ -51,7 +51,7 @@ class EventsTest {
             this(query, "HTTP/1.1");
         }
 
-        /** @param version HTTP/1.0 has no chunks, which can end within an event of a large batch */
+        /** @param version the HTTP version; HTTP/1.0 avoids chunk boundaries in the middle of an event */
         Reader(String query, String version) throws IOException {
             URI url = URI.create(rig.admin.url());
             socket = new Socket();
@@ -61,7 +61,7 @@ class EventsTest {
                     .write(("GET /api/v1/events" + query + " " + version + "\r\nHost: localhost\r\n\r\n")
                             .getBytes(StandardCharsets.US_ASCII));
             lines = new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
-            until(": weir"); // from now on
+            until(": weir"); // the subscription is active after this line
         }
 
         String until(String start) throws IOException {
@@ -102,7 +102,7 @@ class EventsTest {
     }
 
     @Test
-    void a_reader_hears_what_becomes_otherwise() throws IOException {
+    void a_reader_receives_health_and_weight_changes() throws IOException {
         try (Reader reader = new Reader("")) {
             force(false);
 
@@ -117,11 +117,11 @@ class EventsTest {
     }
 
     @Test
-    void who_reads_with_a_key_that_is_no_longer_valid_is_disconnected() throws IOException {
+    void readers_are_disconnected_when_the_keys_change() throws IOException {
         try (Reader reader = new Reader("")) {
             rig.admin.prepare(Rig.OPEN).run();
             force(false);
-            reader.until("event: weights"); // the same keys: it goes on
+            reader.until("event: weights"); // the keys are unchanged, so the stream continues
             rig.admin.prepare(Rig.settings(Optional.of("correct-horse"))).run();
             reader.until("0"); // the last chunk
         }
@@ -129,11 +129,11 @@ class EventsTest {
     }
 
     @Test
-    void who_comes_later_is_told_what_happened_before_but_for_weights_the_newest_first() throws IOException {
+    void recent_events_are_listed_newest_first_without_weights() throws IOException {
         try (Reader reader = new Reader("?kinds=weights")) {
             force(false);
             force(true);
-            reader.event(); // sent after the events that cause them
+            reader.event(); // weight events are sent after the events that cause them
             reader.event();
         }
         JsonNode recent = Rig.json(rig.get("/api/v1/events/recent"));
@@ -142,7 +142,7 @@ class EventsTest {
     }
 
     @Test
-    void vips_that_move_and_what_befalls_other_nodes_are_heard_and_remembered() throws IOException {
+    void vip_and_cluster_events_are_streamed_and_remembered() throws IOException {
         try (Reader reader = new Reader("?kinds=vip,cluster")) {
             rig.engine.announce(new Notice.VipNotice("clients", new VipRole.Master(0), "backup before"));
             rig.engine.announce(new Notice.MemberNotice(new NodeId("lb-2"), MemberChange.SUSPECT, ""));
@@ -159,7 +159,7 @@ class EventsTest {
     }
 
     @Test
-    void a_reader_learns_which_route_was_added_replaced_or_removed() throws IOException {
+    void added_replaced_and_removed_routes_are_streamed() throws IOException {
         String web = "/api/v1/proxies/web";
         String target = "{\"ip\": \"10.0.0.9\", \"port\": 443}";
         try (Reader reader = new Reader("")) {
@@ -185,7 +185,7 @@ class EventsTest {
     }
 
     @Test
-    void a_reader_may_choose() throws IOException {
+    void a_reader_can_filter_by_kind() throws IOException {
         try (Reader reader = new Reader("?kinds=weights")) {
             force(false);
             assertThat(reader.event().path("kind").asText()).isEqualTo("weights");
@@ -195,7 +195,7 @@ class EventsTest {
     }
 
     @Test
-    void connections_come_when_they_are_asked_for() throws IOException {
+    void connection_events_are_sent_on_request() throws IOException {
         try (Reader reader = new Reader("?kinds=connections")) {
             rig.sourced.tell(new Sourced<>(opened(), Optional.empty()));
             JsonNode event = reader.event();
@@ -205,7 +205,7 @@ class EventsTest {
     }
 
     @Test
-    void lookups_come_when_they_are_asked_for() throws IOException {
+    void dns_events_are_sent_on_request() throws IOException {
         try (Reader reader = new Reader("?kinds=dns")) {
             List<IpAddress> addresses = List.of(IpAddress.parse("10.0.0.1"), IpAddress.parse("2001:db8::1"));
             rig.lookups.tell(new NameStatus("app.example", addresses, Optional.of(Instant.EPOCH), 0, Optional.empty()));
@@ -222,14 +222,14 @@ class EventsTest {
     }
 
     @Test
-    void a_reader_that_takes_nothing_is_let_go_and_counted() throws Exception {
+    void a_slow_reader_is_disconnected_and_counted() throws Exception {
         try (Reader reader = new Reader("?kinds=connections")) {
             long deadline = System.nanoTime() + Duration.ofSeconds(120).toNanos();
             while (dropped() == 0 && System.nanoTime() < deadline) {
                 for (int i = 0; i < 20_000; i++) {
                     rig.sourced.tell(new Sourced<>(opened(), Optional.empty()));
                 }
-                // Reading what the sockets' buffers hold lets the writer continue. It then notices that it lost events.
+                // Draining the socket buffers unblocks the writer, which then notices that events were lost.
                 reader.socket.getInputStream().skip(1 << 16);
             }
             assertThat(dropped()).isEqualTo(1);
@@ -253,7 +253,7 @@ class EventsTest {
     }
 
     @Test
-    void the_server_stops_although_somebody_reads() throws IOException {
+    void the_server_stops_while_a_reader_is_connected() throws IOException {
         try (Reader reader = new Reader("")) {
             rig.admin.close();
             assertThat(reader.lines.readLine()).isIn(null, "", "0");
@@ -261,7 +261,7 @@ class EventsTest {
     }
 
     @Test
-    void many_routes_of_one_step_all_come_before_their_weights_and_push_out_no_other_event() throws IOException {
+    void bulk_route_changes_precede_their_weight_event_and_evict_no_other_recent_event() throws IOException {
         force(false);
         Await.until(
                 "it is remembered",

@@ -25,7 +25,7 @@ class OneTargetRoutesTest {
     }
 
     @Test
-    void one_target_changes_and_the_caller_is_the_author() {
+    void single_targets_are_added_changed_and_removed_with_the_caller_as_author() {
         rig.post(TARGETS + "10.0.0.7:80?weight=3", "");
         assertThat(targets()).hasSize(3).endsWith("10.0.0.7:80=3");
         rig.put(TARGETS + "10.0.0.1:8080?weight=0", "");

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class OutageApiTest {
 
     @Test
-    void the_status_names_each_outage_and_only_some_make_the_node_unready() {
+    void the_status_lists_every_outage_but_only_blocking_ones_affect_readiness() {
         try (Rig rig = new Rig()) {
             rig.outages =
                     List.of(new Ongoing(new Outage(Kind.PEER_DEAD, "lb-2", "lb-2 is dead"), Duration.ofSeconds(4)));

@@ -23,7 +23,7 @@ class RouteBacklogTest {
     }
 
     @Test
-    void steps_are_handed_out_in_batches_and_in_order() {
+    void changes_are_returned_in_order_and_in_batches() {
         step(3, "a");
         step(2, "b");
 
@@ -35,7 +35,7 @@ class RouteBacklogTest {
     }
 
     @Test
-    void a_step_of_any_size_is_kept_until_the_next_finds_the_reader_too_far_behind() {
+    void an_oversized_backlog_is_dropped_only_when_the_next_step_arrives() {
         step(RouteBacklog.MAX_BEHIND + 1, "a");
         backlog.collect();
         assertThat(backlog.hasLost()).isFalse();

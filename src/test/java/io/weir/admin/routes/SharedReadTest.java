@@ -20,14 +20,14 @@ class SharedReadTest {
             new SharedRead<>(readings::incrementAndGet, Duration.ofNanos(100), now::get);
 
     @Test
-    void many_who_ask_within_its_age_cost_one_reading() {
+    void calls_within_the_maximum_age_share_one_read() {
         assertThat(shared.get()).isEqualTo(1);
         now.addAndGet(99);
         assertThat(shared.get()).isEqualTo(1);
     }
 
     @Test
-    void it_is_read_anew_as_soon_as_it_is_too_old() {
+    void an_expired_value_is_read_again() {
         shared.get();
         now.addAndGet(100);
         assertThat(shared.get()).isEqualTo(2);
@@ -36,7 +36,7 @@ class SharedReadTest {
     }
 
     @Test
-    void who_comes_while_it_is_read_gets_what_is_being_read() throws Exception {
+    void a_concurrent_caller_waits_for_the_running_read() throws Exception {
         CountDownLatch begun = new CountDownLatch(1);
         CountDownLatch allowed = new CountDownLatch(1);
         SharedRead<Integer> slow = new SharedRead<>(
@@ -70,7 +70,7 @@ class SharedReadTest {
     }
 
     @Test
-    void a_reading_that_failed_is_tried_again_by_the_next_who_asks() {
+    void a_failed_read_is_retried_by_the_next_caller() {
         SharedRead<Integer> failing = new SharedRead<>(
                 () -> {
                     if (readings.incrementAndGet() == 1) {

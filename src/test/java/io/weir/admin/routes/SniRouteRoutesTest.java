@@ -64,7 +64,7 @@ class SniRouteRoutesTest {
     }
 
     @Test
-    void what_cannot_be_done_is_refused_and_writes_nothing() {
+    void invalid_requests_are_refused_without_writing_to_the_data_path() {
         rig.routeByName();
         rig.dataplane.takeWrites();
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class SpellingsTest {
 
     @Test
-    void a_final_slash_is_taken_outside_of_the_api_and_no_odd_path_is_an_error_of_the_server() {
+    void a_trailing_slash_is_accepted_outside_the_api_and_odd_paths_cause_no_server_error() {
         Map<String, Integer> statuses = Map.of(
                 "/health/", 200,
                 "/ready/", 200,
@@ -37,7 +37,7 @@ class SpellingsTest {
     }
 
     @Test
-    void an_origin_matches_in_the_spelling_of_an_address_bar() {
+    void allowed_origins_are_normalized_before_matching() {
         Map<String, String> sent = Map.of(
                 "https://slash.example/", "https://slash.example",
                 "https://Port.example:443", "https://port.example",

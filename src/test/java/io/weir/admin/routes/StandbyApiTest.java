@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class StandbyApiTest {
 
     @Test
-    void the_last_node_goes_out_only_by_force() {
+    void the_last_node_enters_standby_only_with_force() {
         try (Rig rig = new Rig()) {
             assertThat(rig.post("/api/v1/standby", "").statusCode()).isEqualTo(409);
             assertThat(rig.post("/api/v1/standby?force=yes", "").body()).contains("write true or false");
@@ -31,7 +31,7 @@ class StandbyApiTest {
     }
 
     @Test
-    void the_status_has_announcements_and_sessions() {
+    void the_status_reports_bgp_announcements_and_sessions() {
         try (Rig rig = new Rig()) {
             rig.bgp = new BgpStatus(
                     List.of(new BgpStatus.Vip(IpAddress.parse("192.0.2.10"), Optional.of("web has no healthy target"))),

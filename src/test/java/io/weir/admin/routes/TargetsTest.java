@@ -35,7 +35,7 @@ class TargetsTest {
     }
 
     @Test
-    void a_target_is_declared_down_and_left_to_its_checks_again() {
+    void forcing_a_target_down_removes_its_weight_until_the_override_is_released() {
         JsonNode down = Rig.json(rig.put("/api/v1/health/web/10.0.0.1:8080", "{\"status\": \"unhealthy\"}"));
 
         assertThat(down.path("original-weights").valueStream().map(JsonNode::asInt))
@@ -54,7 +54,7 @@ class TargetsTest {
     }
 
     @Test
-    void a_drain_takes_the_weight_until_it_is_undone() {
+    void a_drain_removes_the_weight_until_the_target_is_undrained() {
         HttpResponse<String> started =
                 rig.post("/api/v1/drains", "{\"target\": \"10.0.0.2:8080\", \"timeout-ms\": 5000}");
 
@@ -87,7 +87,7 @@ class TargetsTest {
     }
 
     @Test
-    void who_checks_a_target_instead_of_this_node_is_said() {
+    void the_health_view_lists_the_peers_that_check_a_target() {
         rig.elsewhere.put(
                 new ProxyTarget("web", Endpoint.parse("10.0.0.1:8080")),
                 Set.of(new NodeId("lb-3"), new NodeId("lb-2")));
@@ -100,7 +100,7 @@ class TargetsTest {
     }
 
     @Test
-    void a_target_is_checked_and_a_name_resolved_out_of_turn() {
+    void checks_and_dns_lookups_run_on_demand() {
         JsonNode check = Rig.json(rig.send("POST", "/api/v1/health/web/10.0.0.1:8080/check", Optional.empty()));
         assertThat(check.path("success").asBoolean()).isTrue();
         assertThat(check.path("latency-ms").asDouble()).isEqualTo(3.0);
@@ -129,7 +129,7 @@ class TargetsTest {
                 "POST | /api/v1/circuits/%5Bfe80::1%25eth0%5D:80/open | | 404",
                 "POST | /api/v1/circuits/10.0.0.1:8080/explode | | 404",
             })
-    void what_cannot_be_done_with_a_target_is_refused(String method, String path, String body, int status) {
+    void invalid_target_requests_are_refused_and_change_no_weight(String method, String path, String body, int status) {
         HttpResponse<String> response = rig.send(method, path, Optional.ofNullable(body));
         assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
         assertThat(weights()).containsExactly(70, 30, 100);

@@ -47,7 +47,7 @@ class AccessTest {
     }
 
     @Test
-    void a_key_is_shown_in_either_header() {
+    void the_key_is_accepted_in_either_header() {
         try (Rig rig = new Rig(Rig.settings(Optional.of(KEY)))) {
             assertThat(rig.get("/api/v1/status", "X-API-Key", KEY).statusCode()).isEqualTo(200);
             assertThat(rig.get("/api/v1/status", "Authorization", "Bearer " + KEY)
@@ -72,7 +72,7 @@ class AccessTest {
     }
 
     @Test
-    void a_read_only_key_reads_only() throws IOException {
+    void a_read_only_key_cannot_make_changes() throws IOException {
         Path readOnly = file("read-only", "only-for-reading\n");
         try (Rig rig = new Rig(settings(Optional.of(KEY), Optional.empty(), Optional.of(readOnly), List.of()))) {
             assertThat(rig.get("/api/v1/status", "X-API-Key", "only-for-reading")
@@ -94,7 +94,7 @@ class AccessTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"GET", "HEAD", "POST", "OPTIONS"})
-    void a_read_only_key_does_not_write_under_another_methods_name(String method) throws IOException {
+    void a_read_only_key_cannot_write_through_the_method_override_header(String method) throws IOException {
         Path readOnly = file("read-only", "only-for-reading\n");
         try (Rig rig = new Rig(settings(Optional.of(KEY), Optional.empty(), Optional.of(readOnly), List.of()))) {
             HttpResponse<String> refused = rig.send(
@@ -111,7 +111,7 @@ class AccessTest {
     }
 
     @Test
-    void key_files_are_read_again_and_a_bad_one_changes_nothing() throws IOException {
+    void key_files_are_reloaded_and_an_invalid_one_keeps_the_old_key() throws IOException {
         Path key = file("key", "the-first-key\n");
         AdminApi settings = settings(Optional.empty(), Optional.of(key), Optional.empty(), List.of());
         try (Rig rig = new Rig(settings)) {
@@ -131,7 +131,7 @@ class AccessTest {
 
     @Test
     @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void a_pipe_is_no_key_file() throws Exception {
+    void a_pipe_is_refused_as_a_key_file() throws Exception {
         Path pipe = directory.resolve("key");
         new ProcessBuilder("mkfifo", "-m", "600", pipe.toString())
                 .inheritIO()
@@ -181,7 +181,7 @@ class AccessTest {
                 "localhost:8081 | null | 403",
                 "localhost | https://ops.example | 200",
             })
-    void without_a_key_only_this_host_and_welcome_origins_are_answered(String host, String origin, int status)
+    void without_a_key_only_local_host_names_and_allowed_origins_are_accepted(String host, String origin, int status)
             throws IOException {
         AdminApi settings =
                 settings(Optional.empty(), Optional.empty(), Optional.empty(), List.of("https://ops.example"));
@@ -193,9 +193,9 @@ class AccessTest {
         }
     }
 
-    /** A loopback address alone does not keep neighbours away. */
+    /** Binding to a loopback address is not enough to keep other hosts out. */
     @Test
-    void without_a_key_other_hosts_get_no_answer_at_all() {
+    void without_a_key_other_hosts_are_refused_on_every_path() {
         try (Rig rig = new Rig()) {
             rig.isOwn = _ -> false;
             for (String path : List.of("/", "/health", "/ready", "/api/v1/status", "/nothing")) {
@@ -209,7 +209,7 @@ class AccessTest {
     }
 
     @Test
-    void without_a_key_a_page_of_any_origin_is_told_that_it_may_only_read() throws IOException {
+    void without_a_key_a_wildcard_origin_gets_only_read_access() throws IOException {
         AdminApi settings = settings(Optional.empty(), Optional.empty(), Optional.empty(), List.of("*"));
         try (Rig rig = new Rig(settings)) {
             String[] origin = {"Origin", "https://evil.example"};
@@ -239,7 +239,7 @@ class AccessTest {
     }
 
     @Test
-    void tls_is_spoken_with_the_certificate_of_the_files() throws Exception {
+    void tls_uses_the_configured_certificate() throws Exception {
         Path certificate = directory.resolve("cert.pem");
         Path key = directory.resolve("key.pem");
         Run.command(
@@ -269,7 +269,7 @@ class AccessTest {
                 Optional.of(new AdminApi.Tls(certificate, key)),
                 Optional.empty());
         try (Rig rig = new Rig(settings)) {
-            rig.admin.prepare(settings).run(); // read again, as at a reload
+            rig.admin.prepare(settings).run(); // reads the files again, as a reload does
             String answer = Run.command(
                     "curl",
                     "-s",
@@ -287,7 +287,7 @@ class AccessTest {
     }
 
     @Test
-    void a_welcome_origin_may_read_and_ask_before() {
+    void an_allowed_origin_gets_cors_headers_and_preflight_responses() {
         AdminApi settings =
                 settings(Optional.of(KEY), Optional.empty(), Optional.empty(), List.of("https://ops.example"));
         try (Rig rig = new Rig(settings)) {
@@ -312,10 +312,10 @@ class AccessTest {
         }
     }
 
-    /** More connections than the limit. */
+    /** Opens more stalled connections than the server's limit. */
     @Test
-    @Timeout(120) // ends a hang
-    void those_who_never_finish_their_request_do_not_keep_others_away() throws IOException {
+    @Timeout(120) // only a guard against hangs
+    void unfinished_requests_do_not_block_other_clients() throws IOException {
         List<Socket> dripping = new ArrayList<>();
         try (Rig rig = new Rig()) {
             URI url = URI.create(rig.admin.url());
@@ -333,7 +333,7 @@ class AccessTest {
     }
 
     @Test
-    void what_is_no_http_is_answered_in_the_same_shape() throws IOException {
+    void malformed_http_is_refused_with_400_or_431() throws IOException {
         try (Rig rig = new Rig()) {
             assertThat(firstLine(rig, "GET /api/v1/status HTTP/1.1\r\nHost: a b\r\n\r\n"))
                     .startsWith("HTTP/1.1 400");

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Who is admitted, without a server. */
+/** Authentication and authorization, without a server. */
 class AuthenticatorTest {
 
     private static final String KEY = "correct-horse";
@@ -69,7 +69,7 @@ class AuthenticatorTest {
         "172.17.0.2, 403 foreign-address",
         "2001:db8::2, 403 foreign-address"
     })
-    void without_a_key_only_callers_on_this_host_are_answered(String address, String answer) {
+    void without_a_key_only_local_callers_are_admitted(String address, String answer) {
         for (Access access : Access.values()) {
             assertThat(answer(callers(Optional.empty()), access, caller(address)))
                     .as(access + " by " + address)
@@ -79,14 +79,14 @@ class AuthenticatorTest {
 
     @ParameterizedTest
     @CsvSource({"X-Forwarded-For, 127.0.0.1", "Forwarded, for=127.0.0.1", "X-Real-IP, 127.0.0.1"})
-    void a_header_does_not_make_a_neighbour_a_local_caller(String header, String value) {
+    void forwarding_headers_do_not_make_a_remote_caller_local(String header, String value) {
         assertThat(answer(callers(Optional.empty()), Access.READ, caller(NEIGHBOUR, header, value)))
                 .isEqualTo("403 foreign-address");
         assertThat(refused.counts()).containsEntry("foreign_address", 1L);
     }
 
     @Test
-    void what_was_open_at_a_reachable_address_stays_open_there() {
+    void with_a_key_remote_callers_need_it_except_for_the_probes() {
         assertThat(answer(callers(Optional.of(KEY)), Access.ANYONE, caller(NEIGHBOUR)))
                 .isEqualTo("ANYONE");
         assertThat(answer(callers(Optional.of(KEY)), Access.READ, caller(NEIGHBOUR)))
@@ -110,13 +110,14 @@ class AuthenticatorTest {
         "https://ops.example, https://evil.example, READ, 403 foreign-origin",
         "https://ops.example, null, READ, 403 foreign-origin"
     })
-    void without_a_key_pages_of_any_origin_change_nothing(String allowed, String origin, Access access, String answer) {
+    void without_a_key_only_named_origins_and_the_dashboard_may_write(
+            String allowed, String origin, Access access, String answer) {
         assertThat(answer(callers(Optional.empty(), allowed), access, caller("127.0.0.1", "Origin", origin)))
                 .isEqualTo(answer);
     }
 
     @Test
-    void a_page_that_is_named_beside_any_other_may_make_changes() {
+    void a_named_origin_may_write_even_if_the_wildcard_is_also_allowed() {
         Authenticator callers = callers(Optional.empty(), "*", "https://ops.example");
         assertThat(answer(callers, Access.WRITE, caller("::1", "Origin", "https://ops.example")))
                 .isEqualTo("WRITE");
@@ -128,7 +129,7 @@ class AuthenticatorTest {
     }
 
     @Test
-    void who_has_tried_too_many_keys_waits_even_with_the_right_one_and_others_do_not() {
+    void too_many_wrong_keys_lock_out_only_that_address() {
         Authenticator callers = callers(Optional.of(KEY));
         for (int i = 0; i < KeyGuesses.BURST; i++) {
             assertThat(answer(callers, Access.READ, caller(NEIGHBOUR, "X-API-Key", "guess-" + i)))
@@ -142,7 +143,7 @@ class AuthenticatorTest {
     }
 
     @Test
-    void users_of_this_host_cannot_keep_its_operator_away() {
+    void local_users_cannot_lock_the_operator_out() {
         Authenticator callers = callers(Optional.of(KEY));
         for (int i = 0; i < 100; i++) {
             answer(callers, Access.READ, caller("127.0.0.1", "X-API-Key", "guess-" + i));
@@ -152,7 +153,7 @@ class AuthenticatorTest {
     }
 
     @Test
-    void no_refusal_names_the_key() {
+    void the_error_message_does_not_contain_the_wrong_key() {
         Authenticator callers = callers(Optional.of(KEY));
         assertThatThrownBy(() -> callers.admit(Access.READ, caller(NEIGHBOUR, "X-API-Key", "another-systems-key")))
                 .hasMessage("the key is not valid");

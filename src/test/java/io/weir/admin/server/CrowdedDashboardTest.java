@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 @BrowserTest
 class CrowdedDashboardTest {
 
-    private static final int HASTE = 10;
+    private static final int SPEEDUP = 10;
 
     @AutoClose
     private static Browser browser;
@@ -42,7 +42,7 @@ class CrowdedDashboardTest {
     }
 
     @Test
-    void a_thousand_targets_are_searched_and_turned_by_pages_and_cost_no_more_elements_than_a_page() {
+    void a_thousand_targets_can_be_searched_and_paged_with_a_constant_number_of_elements() {
         browser.look(1440, 900, false);
         openPage();
         assertThat(browser.text("#problems")).contains("40 targets of p2: unhealthy", "connection refused");
@@ -75,7 +75,7 @@ class CrowdedDashboardTest {
     }
 
     @Test
-    void how_long_a_thousand_targets_take_to_be_drawn_is_said() {
+    void the_render_time_for_a_thousand_targets_is_measured_and_printed() {
         browser.look(1440, 900, false);
         openPage();
         browser.run("""
@@ -123,11 +123,11 @@ class CrowdedDashboardTest {
 
     @Test
     @Tag("slow")
-    void pictures_of_a_thousand_targets_after_minutes_are_kept() {
-        browser.hasten(HASTE);
+    void screenshots_of_a_thousand_targets_with_full_graphs_are_saved() {
+        browser.hasten(SPEEDUP);
         browser.look(1440, 900, false);
         openPage();
-        // In steps: how long the whole takes depends on how fast this machine draws.
+        // Wait in steps, because the total time depends on this machine's rendering speed.
         for (int length = 100; length <= 300; length += 100) {
             browser.await(
                     "its graphs grow", "document.querySelector('.tile .line').getAttribute('d').length > " + length);

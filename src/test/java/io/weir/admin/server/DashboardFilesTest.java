@@ -19,7 +19,7 @@ class DashboardFilesTest {
     private static final Path SOURCES = Path.of("src/main/resources/io/weir/admin/server/dashboard");
 
     @Test
-    void every_file_is_served_without_a_key_and_kept_by_its_tag() throws IOException {
+    void every_file_is_served_without_a_key_and_cached_by_etag() throws IOException {
         try (Rig rig = new Rig(Rig.settings(Optional.of("the-operators-key")));
                 Stream<Path> sources = Files.list(SOURCES)) {
             assertThat(sources.map(file -> file.getFileName().toString()))
@@ -41,7 +41,7 @@ class DashboardFilesTest {
     }
 
     @Test
-    void the_page_may_run_its_own_files_alone() {
+    void the_content_security_policy_allows_only_the_pages_own_files() {
         try (Rig rig = new Rig()) {
             HttpResponse<String> page = rig.get("/");
             assertThat(page.headers().firstValue("Content-Security-Policy").orElseThrow())
@@ -54,7 +54,7 @@ class DashboardFilesTest {
     }
 
     @Test
-    void only_reading_is_for_a_file_and_what_is_none_is_not_found() {
+    void files_are_read_only_and_unknown_files_return_404() {
         try (Rig rig = new Rig()) {
             HttpResponse<String> refused = rig.post("/", "{}");
             assertThat(refused.statusCode()).isEqualTo(405);
@@ -69,7 +69,7 @@ class DashboardFilesTest {
     }
 
     @Test
-    void each_reason_of_the_data_path_has_words() throws IOException {
+    void every_drop_reason_has_a_description() throws IOException {
         String words = Files.readString(SOURCES.resolve("reasons.js"));
         assertThat(Arrays.stream(Reason.values())
                         .filter(reason -> reason != Reason.NONE)

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The dashboard in a browser, for a node made of fakes. */
+/** The dashboard in a browser, against a node with a fake data path. */
 @BrowserTest
 class DashboardTest {
 
@@ -71,7 +71,7 @@ class DashboardTest {
     @AfterEach
     void stop() {
         browser.go("about:blank");
-        browser.complaints(); // or the next test would get those of this one
+        browser.complaints(); // clear the browser errors, so that the next test does not see them
         rig.close();
     }
 
@@ -116,7 +116,7 @@ class DashboardTest {
     }
 
     @Test
-    void what_is_wrong_stands_first_with_its_reason_and_the_weights_with_theirs() {
+    void problems_and_weights_are_shown_with_their_reasons() {
         openPage();
         assertThat(browser.text("#problems"))
                 .contains("1 warning, nothing is down", "app.example does not resolve", "timeout");
@@ -191,7 +191,7 @@ class DashboardTest {
     }
 
     @Test
-    void a_weight_is_changed_in_the_group_of_its_row_alone() {
+    void a_weight_change_affects_only_the_group_of_its_row() {
         Group shared = rig.operations.status().proxies().getFirst().proxy().defaultGroup();
         rig.operations.sniRoutes("web").add(new SniRoute("api.example.com", shared, false));
         openPage();
@@ -245,7 +245,7 @@ class DashboardTest {
     }
 
     @Test
-    void a_failing_target_that_two_routes_have_is_one_target() {
+    void a_failing_target_in_two_routes_counts_as_one_problem() {
         Group shared = rig.operations.status().proxies().getFirst().proxy().defaultGroup();
         rig.operations.sniRoutes("web").add(new SniRoute("api.example.com", shared, false));
         fails("10.0.0.1:8080", "connection refused");
@@ -256,7 +256,7 @@ class DashboardTest {
     }
 
     @Test
-    void a_cluster_is_there_when_the_node_has_one_with_each_node_and_what_is_held_for_it() {
+    void the_cluster_panel_lists_each_node_and_its_replicated_connections() {
         rig.cluster.become(CannedCluster.of(ClusterNode.State.DEAD));
         openPage();
         browser.await("the cluster is there", "document.querySelectorAll('#node-list li').length === 3");
@@ -272,7 +272,7 @@ class DashboardTest {
     }
 
     @Test
-    void a_drain_is_done_and_undone_by_keyboard_after_a_question_that_says_what_comes_of_it() {
+    void drain_and_undrain_work_by_keyboard_after_a_confirmation() {
         openPage();
         browser.run(row("10.0.0.3") + ".querySelector('button').focus()");
         browser.press(ENTER);
@@ -294,7 +294,7 @@ class DashboardTest {
     }
 
     @Test
-    void a_target_of_two_proxies_is_drained_in_one_or_in_both_and_the_focus_is_never_lost() {
+    void a_target_of_two_proxies_can_be_drained_in_both_without_losing_the_focus() {
         restart(new Rig(Rig.OPEN, """
                 {:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80}
                             :default-target {:ip "10.0.0.1" :port 8080}}
@@ -324,7 +324,7 @@ class DashboardTest {
     }
 
     @Test
-    void a_key_is_asked_for_and_kept_in_the_tab_alone_and_one_that_only_reads_has_no_buttons() throws Exception {
+    void the_key_is_stored_only_in_the_tab_and_a_read_only_key_hides_the_buttons() throws Exception {
         restart(new Rig(withKeys()));
         browser.go(rig.admin.url() + "/");
         browser.await("it asks for a key", "document.querySelector('#sign-in').checkVisibility()");
@@ -351,7 +351,7 @@ class DashboardTest {
     }
 
     @Test
-    void a_node_that_does_not_answer_is_lost_and_its_numbers_are_not_shown_as_live() {
+    void an_unreachable_node_is_marked_as_lost_and_shows_no_live_numbers() {
         openPage();
         browser.await("it is live", "document.querySelector('#pulse').innerText.includes('Live')");
         rig.admin.close();
@@ -365,11 +365,11 @@ class DashboardTest {
                 .isEqualTo("––––");
         assertThat(browser.number("#target-table tbody button:not(:disabled)")).isZero();
         browser.keep("lost");
-        browser.complaints(); // those of unanswered requests
+        browser.complaints(); // clear the errors of the failed requests
     }
 
     @Test
-    void what_the_node_says_is_never_read_as_html() {
+    void text_from_the_node_is_never_interpreted_as_html() {
         String hostile = "<img src=x onerror=\"document.title='taken'\"><b>bold</b>";
         openPage();
         fails("10.0.0.1:8080", hostile);
@@ -381,11 +381,11 @@ class DashboardTest {
                                 "try { document.body.innerHTML = '<i>'; return 'set' } catch (refused) { return refused.name }")
                         .asText())
                 .isEqualTo("TypeError");
-        browser.complaints(); // those of the last attempt
+        browser.complaints(); // clear the error of the blocked assignment
     }
 
     @Test
-    void every_stop_of_the_keyboard_can_be_seen() {
+    void every_tab_stop_has_a_visible_focus() {
         openPage();
         List<String> stops = new ArrayList<>();
         for (int i = 0; i < 18; i++) {
@@ -402,7 +402,7 @@ class DashboardTest {
     }
 
     @Test
-    void texts_have_the_contrast_that_wcag_asks_for_in_light_and_dark() throws IOException {
+    void text_contrast_meets_wcag_in_light_and_dark_mode() throws IOException {
         String contrast = new String(
                         DashboardTest.class.getResourceAsStream("contrast.js").readAllBytes(), StandardCharsets.UTF_8)
                 + "return faintTexts();";
@@ -429,7 +429,7 @@ class DashboardTest {
     }
 
     @Test
-    void it_is_read_by_its_landmarks_and_headings_and_on_any_width_without_scrolling_sideways() {
+    void the_page_has_landmarks_and_labels_and_never_scrolls_horizontally() {
         fails("10.0.0.1:8080", "connection refused");
         openPage();
         browser.await("the failure is told", "document.querySelector('#problems').innerText.includes('refused')");
@@ -459,7 +459,7 @@ class DashboardTest {
     }
 
     @Test
-    void an_sni_route_is_a_group_of_its_own_and_its_hellos_are_counted() {
+    void an_sni_route_is_shown_as_its_own_group_with_hello_counts() {
         openPage();
         assertThat(browser.run("return document.querySelector('#hellos').hidden")
                         .asBoolean())
@@ -478,7 +478,7 @@ class DashboardTest {
     }
 
     @Test
-    void events_of_routes_push_no_others_out_of_the_list() {
+    void route_events_do_not_evict_other_events() {
         openPage();
         fails("10.0.0.1:8080", "connection refused");
         browser.await("the failure is listed", "document.querySelector('#event-list li')");

@@ -33,7 +33,7 @@ class KeyGuessesTest {
     }
 
     @Test
-    void after_ten_wrong_keys_one_a_second_is_looked_at() {
+    void after_ten_wrong_keys_only_one_per_second_is_checked() {
         exhaust("198.51.100.7");
         int looked = 0;
         for (int i = 0; i < 6000; i++) {
@@ -44,7 +44,7 @@ class KeyGuessesTest {
     }
 
     @Test
-    void the_right_key_is_not_told_from_a_wrong_one_until_then() {
+    void the_right_key_is_also_rejected_during_the_lockout() {
         exhaust("198.51.100.7");
         assertThat(attempt("198.51.100.7", KEY)).isEqualTo(WAIT);
         now += TimeUnit.SECONDS.toNanos(1);
@@ -53,16 +53,16 @@ class KeyGuessesTest {
     }
 
     @Test
-    void who_must_not_be_refused_waits_a_turn_for_each_key() {
+    void local_callers_are_delayed_for_each_key_instead_of_rejected() {
         AtomicInteger turns = new AtomicInteger();
         KeyGuesses slow = new KeyGuesses(turns::incrementAndGet);
-        assertThat(slow.grantInTurn("a-guess-more", keys)).isEqualTo(Grant.NONE);
-        assertThat(slow.grantInTurn(KEY, keys)).isEqualTo(Grant.FULL);
+        assertThat(slow.grantThrottled("a-guess-more", keys)).isEqualTo(Grant.NONE);
+        assertThat(slow.grantThrottled(KEY, keys)).isEqualTo(Grant.FULL);
         assertThat(turns).hasValue(2);
     }
 
     @Test
-    void others_are_not_affected_and_a_network_of_ipv6_is_one_caller() {
+    void the_lockout_covers_one_ipv6_network_and_no_other_address() {
         exhaust("2001:db8:0:1::7");
         assertThat(attempt("2001:db8:0:1:abcd::8", KEY)).isEqualTo(WAIT);
         assertThat(attempt("2001:db8:0:2::7", KEY)).isEqualTo(RIGHT);
@@ -70,7 +70,7 @@ class KeyGuessesTest {
     }
 
     @Test
-    void a_program_with_an_old_key_does_not_keep_its_neighbours_away() {
+    void a_repeated_wrong_key_causes_no_lockout() {
         for (int i = 0; i < 1000; i++) {
             assertThat(attempt("198.51.100.7", "the-old-key")).isEqualTo(WRONG);
         }

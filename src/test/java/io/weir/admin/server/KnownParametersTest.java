@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Nothing that a request says is ignored. */
+/** Unknown parameters and unexpected bodies are refused instead of ignored. */
 class KnownParametersTest {
 
     private final Rig rig = new Rig();
@@ -38,7 +38,7 @@ class KnownParametersTest {
     }
 
     @Test
-    void a_misspelt_filter_ends_no_connection_and_the_nearest_one_is_named() {
+    void a_misspelt_filter_ends_no_connection_and_gets_a_suggestion() {
         HttpResponse<String> answer = rig.delete("/api/v1/connections?proxy=web&taget=10.0.0.1:8080");
 
         assertThat(answer.statusCode()).isEqualTo(422);
@@ -48,7 +48,7 @@ class KnownParametersTest {
     }
 
     @Test
-    void every_route_refuses_an_unknown_parameter_before_it_does_anything() {
+    void every_route_refuses_an_unknown_parameter() {
         for (Route route : rig.table().routes()) {
             String path = route.path().replaceAll("\\{\\w+}", "web");
             HttpResponse<String> answer = rig.send(route.method().name(), path + "?bogus=1", Optional.empty());
@@ -59,7 +59,7 @@ class KnownParametersTest {
     }
 
     @Test
-    void every_route_without_a_body_refuses_one_that_says_something() {
+    void every_route_without_a_body_refuses_a_nonempty_body() {
         for (Route route : rig.table().routes()) {
             if (route.request().isEmpty() && route.access() == Access.WRITE) {
                 String path = route.path().replaceAll("\\{\\w+}", "web");
@@ -75,7 +75,7 @@ class KnownParametersTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "{}", " { }\n", "null"})
-    void a_body_that_says_nothing_is_allowed(String body) {
+    void an_empty_body_is_allowed(String body) {
         assertThat(rig.post("/api/v1/reload", body).statusCode()).isEqualTo(200);
     }
 
@@ -90,7 +90,7 @@ class KnownParametersTest {
                 "Proxy=web                     | 422 | ?Proxy: unknown parameter \"Proxy\"; the nearest known one is \"proxy\"",
                 "proxy=wbe                     | 404 | there is no proxy 'wbe'; the nearest known one is web",
             })
-    void a_filter_that_cannot_be_meant_ends_no_connection(String query, int status, String error) {
+    void an_invalid_filter_ends_no_connection(String query, int status, String error) {
         HttpResponse<String> answer = rig.delete("/api/v1/connections?" + query);
 
         assertThat(answer.statusCode()).as(answer.body()).isEqualTo(status);
@@ -99,7 +99,7 @@ class KnownParametersTest {
     }
 
     @Test
-    void a_path_without_parameters_says_so() {
+    void a_parameter_on_a_path_that_takes_none_is_refused() {
         assertThat(Rig.json(rig.get("/api/v1/status?verbose=true"))
                         .path("error")
                         .asText())
@@ -117,7 +117,7 @@ class KnownParametersTest {
                 "POST   | /api/v1/circuits/10.0.0.3:8081/open            | no proxy has the target 10.0.0.3:8081; the nearest known one is 10.0.0.3:8080",
                 "POST   | /api/v1/circuits/10.0.0.1:any/open             | no proxy has the target 10.0.0.1:any; the nearest known one is 10.0.0.1:8080",
             })
-    void an_unknown_name_is_refused_with_the_nearest_known_one(String method, String path, String error) {
+    void an_unknown_name_is_refused_with_a_suggestion(String method, String path, String error) {
         HttpResponse<String> answer = rig.send(method, path, Optional.empty());
 
         assertThat(answer.statusCode()).isEqualTo(404);
@@ -125,7 +125,7 @@ class KnownParametersTest {
     }
 
     @Test
-    void a_word_without_quotes_in_a_body_is_not_shown_because_it_can_be_a_key() {
+    void an_unquoted_token_is_not_echoed_because_it_could_be_a_key() {
         HttpResponse<String> answer =
                 rig.post("/api/v1/config", "{\"settings\": {\"admin-api\": {\"api-key\": s3cret}}}");
 
@@ -134,7 +134,7 @@ class KnownParametersTest {
     }
 
     @Test
-    void advice_about_a_body_is_in_json() {
+    void errors_about_a_body_use_json_syntax() {
         String target = "{\"ip\": \"10.0.0.1\", \"port\": 80, \"health-check\": {\"type\": \":http\"}}";
 
         assertThat(Rig.json(rig.put("/api/v1/proxies/web/targets", target))

@@ -20,7 +20,7 @@ class LargeRequestsTest {
     }
 
     @Test
-    void a_large_answer_comes_in_chunks_and_whole() {
+    void a_large_response_is_chunked_and_complete() {
         rig.setSniRoutes(2000);
         HttpResponse<String> answer = rig.get("/api/v1/config");
         assertThat(answer.headers().firstValue("Transfer-Encoding")).contains("chunked");
@@ -29,9 +29,9 @@ class LargeRequestsTest {
         assertThat(routes.get(1999).path("sni-hostname").asText()).isEqualTo("n1999.example");
     }
 
-    /** Twice, because a refusal must give back its share of the heap, which such a body takes whole. */
+    /** Sends the body twice. It takes the whole heap share, so the second request shows that the first released it. */
     @Test
-    void a_body_with_more_values_than_a_file_may_have_is_refused_with_the_limit() {
+    void a_body_with_too_many_values_is_refused_with_the_limit() {
         for (int i = 0; i < 2; i++) {
             HttpResponse<String> answer =
                     rig.post("/api/v1/config?dry-run=true", "{\"proxies\":[" + "{},".repeat(1_300_000) + "{}]}");
@@ -41,7 +41,7 @@ class LargeRequestsTest {
     }
 
     @Test
-    void a_proxy_that_the_heap_has_no_room_for_is_not_added() {
+    void a_proxy_that_does_not_fit_into_the_heap_is_refused() {
         String path = "/".repeat(60_000);
         String defaults = "{\"proxies\": [], \"settings\": {\"health-check-defaults\": {\"path\": \"" + path + "\"}}}";
         assertThat(rig.post("/api/v1/config", defaults).statusCode()).isEqualTo(200);

@@ -115,11 +115,11 @@ class ReachTest {
             Cluster forget                                     DELETE cluster/nodes/{node}
             """;
 
-    /** A signal ends the process instead of a request. */
+    /** Operations that are done by a signal instead of a request. */
     private static final Set<String> BY_SIGNAL = Set.of("Operations close");
 
     @Test
-    void every_operation_of_the_java_api_is_one_of_a_request() {
+    void every_java_api_operation_has_an_http_route() {
         Map<String, String> reached = reached();
         assertThat(operations()).containsExactlyInAnyOrderElementsOf(reached.keySet());
         try (Rig rig = new Rig()) {

@@ -20,7 +20,7 @@ class RequestRateTest {
     }
 
     @Test
-    void a_second_of_requests_may_come_at_once_and_then_as_many_as_time_has_passed_for() {
+    void a_burst_of_one_second_is_allowed_and_then_refills_over_time() {
         assertThat(allowed(Duration.ZERO, 9_000)).isEqualTo(5_000);
         assertThat(rate.allows(0)).isFalse();
         assertThat(allowed(Duration.ofMillis(100), 9_000)).isEqualTo(500);
@@ -28,12 +28,12 @@ class RequestRateTest {
     }
 
     @Test
-    void what_was_left_unused_for_a_day_is_no_more_than_a_second_of_requests() {
+    void unused_capacity_is_capped_at_the_burst_size() {
         assertThat(allowed(Duration.ofDays(1), 9_000)).isEqualTo(5_000);
     }
 
     @Test
-    void a_clock_that_is_read_late_takes_nothing_back() {
+    void an_out_of_order_timestamp_does_not_affect_the_refill() {
         assertThat(allowed(Duration.ofSeconds(1), 5_000)).isEqualTo(5_000);
         assertThat(allowed(Duration.ofMillis(500), 1)).isZero();
         assertThat(allowed(Duration.ofMillis(1_001), 9)).isEqualTo(5);

@@ -23,7 +23,7 @@ class ApiJsonTest {
             {"a": 1, "a": 2} | Duplicate field 'a'
             [[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[ | allowed (32)
             """)
-    void what_is_wrong_with_a_body_is_said_without_the_parsers_internals(String body, String why) {
+    void json_errors_are_reported_without_parser_internals(String body, String why) {
         assertThatThrownBy(() -> ApiJson.plain(body.getBytes(StandardCharsets.UTF_8)))
                 .isInstanceOf(HttpError.class)
                 .message()

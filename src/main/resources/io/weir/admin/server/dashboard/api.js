@@ -1,14 +1,14 @@
-// The admin API, with the key that the reader typed. It stays in this tab: sessionStorage, never a cookie or an address.
+// Client for the admin API. The key stays in this tab's sessionStorage, and is never put into a cookie or a URL.
 
 const KEY = 'weir-key';
-const PATIENCE_MS = 5000;
+const TIMEOUT_MS = 5000;
 const ROOT = '/api/v1/';
 
 export const hasKey = () => sessionStorage.getItem(KEY) !== null;
 export const rememberKey = (key) => sessionStorage.setItem(KEY, key);
 export const forgetKey = () => sessionStorage.removeItem(KEY);
 
-/** The node answered, and said no. */
+/** The node responded with an error. */
 export class Refused extends Error {
   constructor(status, message) {
     super(message);
@@ -27,7 +27,7 @@ async function send(path, options) {
   try {
     return await fetch(ROOT + path, { cache: 'no-store', credentials: 'omit', redirect: 'error', ...options });
   } catch (failed) {
-    throw new Silent(failed.name === 'TimeoutError' ? `no answer within ${PATIENCE_MS / 1000} s` : 'cannot be reached');
+    throw new Silent(failed.name === 'TimeoutError' ? `no answer within ${TIMEOUT_MS / 1000} s` : 'cannot be reached');
   }
 }
 
@@ -37,18 +37,18 @@ async function refusal(response) {
     const view = await response.json();
     message = [view.error, ...(view.details ?? []).map((detail) => `${detail.path}: ${detail.message}`)].join('; ');
   } catch {
-    // no JSON: its status says it
+    // the body is not JSON, so report only the status
   }
   return new Refused(response.status, message);
 }
 
-/** What the node answers, as an object. */
+/** Sends a request and returns the parsed JSON response. */
 export async function call(method, path, body) {
   const response = await send(path, {
     method,
     headers: headers(body === undefined ? {} : { 'Content-Type': 'application/json' }),
     body: body === undefined ? undefined : JSON.stringify(body),
-    signal: AbortSignal.timeout(PATIENCE_MS),
+    signal: AbortSignal.timeout(TIMEOUT_MS),
   });
   if (!response.ok) throw await refusal(response);
   try {
@@ -60,7 +60,7 @@ export async function call(method, path, body) {
 
 export const get = (path) => call('GET', path);
 
-/** A body that goes on: server-sent events. EventSource could not show the key. */
+/** Opens a stream of server-sent events. EventSource is not used because it cannot send the key. */
 export async function stream(path, signal) {
   const response = await send(path, { headers: headers({ Accept: 'text/event-stream' }), signal });
   if (!response.ok) throw await refusal(response);

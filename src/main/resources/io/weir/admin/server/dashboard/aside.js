@@ -1,4 +1,4 @@
-// Drains and how far they are, and circuits that are not closed. Neither is there while there is nothing to say.
+// The panels for drains and for circuits that are not closed. Each is hidden while it is empty.
 
 import { byId, keep, make, mark, say, show } from './dom.js';
 import { isDrained } from './targets.js';
@@ -6,7 +6,7 @@ import { plural, span } from './words.js';
 
 const SHOWN = 24;
 
-/** @param act as of the targets' table; null: nothing can be changed */
+/** @param act handles an operator's action, as in targets.js; null for read-only access */
 export function render(seen, isLive, act) {
   const aged = performance.now() - seen.targetsAt;
   const drained = unique(seen.rows.filter(isDrained));
@@ -40,18 +40,18 @@ const ENDS = { completed: 'drained', timeout: 'timed out' };
 
 function fillDrain(element, row, aged, isLive, nodes) {
   const drain = row.drain;
-  const goesOn = drain.status === 'draining';
+  const isRunning = drain.status === 'draining';
   const left = drain['current-connections'];
   const gone = drain['initial-connections'] > 0 ? Math.max(0, 1 - left / drain['initial-connections']) : 1;
   const percent = Math.floor(100 * (drain.status === 'completed' ? 1 : gone));
   const [head, progress, foot] = element.children;
   element.row = row;
-  mark(element, 'data-tone', drain.status === 'timeout' ? 'warn' : goesOn ? 'note' : 'good');
-  say(foot.lastChild, goesOn ? `${percent} %` : ENDS[drain.status]);
+  mark(element, 'data-tone', drain.status === 'timeout' ? 'warn' : isRunning ? 'note' : 'good');
+  say(foot.lastChild, isRunning ? `${percent} %` : ENDS[drain.status]);
   mark(progress, 'aria-valuenow', String(percent));
   progress.firstChild.style.width = `${percent}%`;
-  const elapsed = drain['elapsed-ms'] + (goesOn && isLive ? aged : 0);
-  const time = goesOn ? `${span(elapsed)} of ${span(drain['timeout-ms'])}` : `took ${span(elapsed)}`;
+  const elapsed = drain['elapsed-ms'] + (isRunning && isLive ? aged : 0);
+  const time = isRunning ? `${span(elapsed)} of ${span(drain['timeout-ms'])}` : `took ${span(elapsed)}`;
   const peers = drain['uncounted-peers'].map((id) => nodes[id]?.name ?? id);
   const uncounted = peers.length > 0 ? ` (without those at ${peers.join(', ')}, not counted yet)` : '';
   say(foot.firstChild, `${plural(left, 'connection')} left of ${drain['initial-connections']}${uncounted}, ${time}`);

@@ -1,4 +1,4 @@
-// The nodes of the cluster, and which VIPs this one has. Not there while there is neither.
+// The panel for cluster nodes and this node's VIPs. It is hidden if there are neither.
 
 import { byId, keep, make, mark, say, show } from './dom.js';
 import { NOTHING, count, plural, span } from './words.js';
@@ -19,7 +19,7 @@ export function render(seen, isLive) {
   keep(byId('vip-list'), vips, (vip) => vip.title, vipItem, fillVip);
 }
 
-/** A node that does not answer may have lost its role. */
+/** Badges are hidden while the node is unreachable, because its role may have changed. */
 function badge(element, isLive, [tone, text]) {
   show(element, isLive);
   mark(element, 'data-tone', tone);
@@ -34,7 +34,7 @@ function roleOf(status) {
   return ['none', 'no VRRP or BGP'];
 }
 
-/** @param cluster null without one */
+/** @param cluster the cluster status; null without a cluster */
 function failoverOf(cluster) {
   if (cluster === null) return ['none', 'Single node: no failover'];
   const sync = cluster.sync;

@@ -1,4 +1,4 @@
-// Nothing is changed without a question, which says what will come of it.
+// The confirmation dialog. Every change is confirmed first, with a description of its effect.
 
 import { byId, say, show } from './dom.js';
 import { call } from './api.js';
@@ -7,7 +7,7 @@ import { count, plural } from './words.js';
 
 let asked = null;
 
-/** @param done is called when something was changed */
+/** @param done called after a successful change */
 export function start(done) {
   byId('confirm-no').addEventListener('click', () => byId('confirm').close());
   byId('confirm-form').addEventListener('submit', (event) => {
@@ -33,7 +33,7 @@ function askWeight(row, rows) {
   const others = new Map(rows.filter((other) => other.group === row.group && other.destination !== row.destination).map((other) => [other.destination, other.configured]));
   const sum = [...others.values()].reduce((all, weight) => all + weight, 0);
   say(byId('confirm-title'), `Weight of ${row.destination} in ${row.where}`);
-  say(byId('confirm-text'), `The other targets have ${count(sum)} together. Open connections stay where they are. Unless the node keeps revisions, the weight holds on this node until the next reload.`);
+  say(byId('confirm-text'), `The other weights add up to ${count(sum)}. Open connections are not moved. Without revisions, the change applies only to this node, until the next reload.`);
   byId('confirm-weight').value = row.configured;
   show(byId('confirm-caution'), false);
   show(byId('confirm-wide'), false);
@@ -54,7 +54,7 @@ function askDrain(row, action, rows) {
   say(
     byId('confirm-text'),
     isDrain
-      ? `It gets no new connections. ${row.active ? `Its ${plural(row.active, 'connection goes', 'connections go')} on.` : 'It has no connections now.'}`
+      ? `It gets no new connections. ${row.active ? `Its ${plural(row.active, 'connection continues', 'connections continue')}.` : 'It has no connections now.'}`
       : 'It gets its share of new connections again.',
   );
   const caution = byId('confirm-caution');
@@ -82,7 +82,7 @@ async function carryOut(done) {
     byId('confirm').close();
     done();
   } catch (failed) {
-    say(byId('confirm-error'), `That did not work: ${failed.message}`);
+    say(byId('confirm-error'), `The change failed: ${failed.message}`);
   } finally {
     button.disabled = false;
   }

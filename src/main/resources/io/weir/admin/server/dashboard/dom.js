@@ -1,8 +1,8 @@
-// Elements are made one by one and text is set as text: nothing that the node says is ever read as HTML.
+// DOM helpers. Text is always set as text, so that data from the node is never interpreted as HTML.
 
 export const byId = (id) => document.getElementById(id);
 
-/** An element with attributes; a null or false one is left out. Children are elements or text. */
+/** Creates an element. Attributes that are null or false are omitted. Children are elements or text. */
 export function make(tag, attributes = {}, ...children) {
   const element = document.createElement(tag);
   for (const [name, value] of Object.entries(attributes)) {
@@ -12,7 +12,7 @@ export function make(tag, attributes = {}, ...children) {
   return element;
 }
 
-/** Touches the document only when something becomes otherwise: a thousand texts that stay cost nothing. */
+/** Sets an element's text only if it has changed, so that unchanged rows cost nothing. */
 export function say(element, text) {
   if (element.textContent !== text) element.textContent = text;
 }
@@ -30,8 +30,8 @@ export function show(element, shown) {
 }
 
 /**
- * Makes the children those of the items, in their order. An item keeps its element as long as it keeps its key, and the
- * focus stays where it is; where that is gone, the targets are the place to go on.
+ * Updates the children to match the items, in order. An item keeps its element, and the focus, as long as its key is
+ * the same. If the focused element is removed, the focus moves to the targets panel.
  */
 export function keep(parent, items, keyOf, create, update) {
   const before = new Map();

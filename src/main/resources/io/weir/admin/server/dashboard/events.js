@@ -1,11 +1,11 @@
-// What becomes otherwise with targets, nodes and VIPs, as the node tells it: a stream that is opened again whenever it ends.
+// The list of events about targets, nodes and VIPs. The stream reconnects whenever it ends.
 
 import { byId, make, show } from './dom.js';
 import { get, Refused, stream } from './api.js';
 import { clock } from './words.js';
 
 const KEPT = 100;
-// Routes are counted apart: one reload can change thousands, which would push out all else.
+// Route events have their own limit, because one reload can change thousands of routes and would evict all others.
 const KEPT_ROUTES = 20;
 const FIRST_PAUSE_MS = 1000;
 const LONGEST_PAUSE_MS = 15000;
@@ -37,8 +37,8 @@ const TONES = {
 
 const pause = (milliseconds) => new Promise((resume) => setTimeout(resume, milliseconds));
 
-/** Calls back with each event, for ever. */
-export async function listen(told) {
+/** Calls back with each event until the key is rejected. */
+export async function listen(onEvent) {
   let wait = FIRST_PAUSE_MS;
   for (;;) {
     try {
@@ -48,7 +48,7 @@ export async function listen(told) {
       byId('event-list').replaceChildren();
       [...before].reverse().forEach(add);
       await read(reader, (event) => {
-        if (!before.some((one) => isSame(one, event))) told(event);
+        if (!before.some((one) => isSame(one, event))) onEvent(event);
       });
     } catch (failed) {
       if (failed instanceof Refused && failed.status === 401) return;
@@ -58,14 +58,14 @@ export async function listen(told) {
   }
 }
 
-/** Whether it was among the recent ones already, when the stream had just begun. */
+/** Detects an event that arrives both in the list of recent events and on the newly opened stream. */
 function isSame(one, other) {
   const isOf = ['type', 'proxy', 'target-id', 'detail'].every((name) => one[name] === other[name]);
   return isOf && Math.abs(Date.parse(one.time) - Date.parse(other.time)) < SAME_MS;
 }
 
-/** The HTML standard's text/event-stream, as far as this node writes it. */
-async function read(reader, told) {
+/** Parses the subset of text/event-stream that the node sends. */
+async function read(reader, onEvent) {
   let rest = '';
   for (;;) {
     const { value, done } = await reader.read();
@@ -74,7 +74,7 @@ async function read(reader, told) {
     rest = blocks.pop();
     for (const block of blocks) {
       const data = block.split('\n').filter((line) => line.startsWith('data: ')).map((line) => line.slice(6));
-      if (data.length) told(JSON.parse(data.join('\n')));
+      if (data.length) onEvent(JSON.parse(data.join('\n')));
     }
   }
 }

@@ -1,4 +1,4 @@
-// The latest connections that did not come about. The node walks its flow table for them, so they are fetched on request only.
+// The latest failed connections. They are fetched only on request, because the node must scan its flow table.
 
 import { get } from './api.js';
 import { byId, say } from './dom.js';

@@ -1,4 +1,4 @@
-// What the first bytes of connections to proxies with SNI routes led to.
+// The outcomes of TLS hellos on proxies with SNI routes.
 
 import { byId, show } from './dom.js';
 import { Table, lines } from './table.js';
@@ -12,11 +12,11 @@ const OUTCOMES = {
   unknown_name: ['No route has the name.', FALLBACK],
   no_name: ['The client asked for no name, as for an IP address.', FALLBACK],
   unreadable: ['The hello is malformed, or its name comes too late.', FALLBACK],
-  not_tls: ['The client speaks another protocol.', FALLBACK],
+  not_tls: ['The client uses another protocol.', FALLBACK],
   silent: ['The client sent nothing in time.', FALLBACK],
   incomplete: ['The hello began, and its name did not come in time.', FALLBACK],
   abandoned: ['The client gave up first.', 'no target'],
-  evicted: ['Too many hellos waited at once: it gave way to a later one.', 'no target'],
+  evicted: ['Too many hellos were waiting, so a newer one evicted this one.', 'no target'],
 };
 
 let table = null;
@@ -29,7 +29,7 @@ export function render(seen) {
 
 function build() {
   return new Table(byId('hello-table'), {
-    caption: 'TLS hellos, by what they led to',
+    caption: 'TLS hellos by outcome',
     columns: [
       lines('Outcome', 'wide', (row) => row.outcome, (row) => OUTCOMES[row.outcome]?.[0] ?? ''),
       lines('Proxy', '', (row) => row['proxy-name']),

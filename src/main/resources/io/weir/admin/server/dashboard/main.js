@@ -1,4 +1,4 @@
-// Puts the parts of the page together.
+// The entry point, which wires the parts of the page together.
 
 import { byId, mark, say, show } from './dom.js';
 import { forgetKey, get, hasKey, rememberKey, Silent } from './api.js';
@@ -30,7 +30,7 @@ function pulse(tone, text) {
   say(byId('pulse-text'), text);
 }
 
-/** Opens the page with the key there is, or asks for one. */
+/** Opens the page with the stored key, or asks for a key. */
 async function open() {
   let access;
   try {
@@ -52,8 +52,8 @@ async function open() {
   targets.start(act);
   failures.start();
   confirm.start(() => again());
-  again = poll.start(told, (refusal) => leave(refusal.message));
-  events.listen(heard);
+  again = poll.start(onPoll, (refusal) => leave(refusal.message));
+  events.listen(onEvent);
   setInterval(render, TICK_MS);
 }
 
@@ -64,7 +64,7 @@ function askForKey(why) {
   byId('key').focus();
 }
 
-/** The page begins anew: nothing of what was shown stays, but why. */
+/** Forgets the key and reloads the page, keeping only the reason for display. */
 function leave(why) {
   forgetKey();
   sessionStorage.setItem(WHY, why);
@@ -79,7 +79,7 @@ function whyLeft() {
 
 let soon = null;
 
-function heard(event) {
+function onEvent(event) {
   events.add(event);
   if (soon !== null) return;
   soon = setTimeout(() => {
@@ -88,7 +88,7 @@ function heard(event) {
   }, EVENT_PAUSE_MS);
 }
 
-function told() {
+function onPoll() {
   if (poll.isKnown() && counted !== poll.seen.traffic) {
     counted = poll.seen.traffic;
     tiles.sample(counted, poll.seen.trafficAt);
@@ -112,7 +112,7 @@ function render() {
     say(byId('lost'), '');
   } else {
     pulse('bad', `Lost, last seen ${span(lost)} ago`);
-    say(byId('lost'), 'The node does not answer. What is shown is what it said last; connections may well go on.');
+    say(byId('lost'), 'The node does not answer. This is its last known state; it may still be forwarding connections.');
   }
   seen.rows = rowsOf(seen);
   for (const row of seen.rows) row.rate = seen.targetRates.of(row.pair);

@@ -1,6 +1,6 @@
-// Puts together what the node says of each target, and finds the one word that says how it is.
+// Joins the API's data about each target into one row, and derives the target's overall state.
 
-/** How a target is, the worst first: each with a tone, a mark and where it belongs among the others. */
+/** The states of a target, worst first, each with its tone, symbol and label. */
 const STATES = {
   failing: ['bad', '✕', 'Failing, still used'],
   unresolved: ['bad', '✕', 'No address'],
@@ -43,7 +43,7 @@ function stateOf(target, drain, circuit) {
   return state(target.status === 'unknown' ? 'unchecked' : 'serving');
 }
 
-/** Whether the other columns already show all that the reason says. */
+/** Whether the other columns already make the reason clear. */
 function isReasonObvious(target) {
   if (target['max-connections'] !== null) return false;
   return target['reason-kind'] === 'excluded' ? target.cause === 'unhealthy' : target['reason-kind'] === 'configured' && !target.backup;
@@ -55,7 +55,7 @@ function byPair(list) {
   return new Map(list.map((one) => [pair(one['proxy-name'], one['target-id']), one]));
 }
 
-/** Whom a target's group serves; empty for a default target. */
+/** Describes the route of a target's group; empty for a default target. */
 function routeOf(target) {
   if (target['sni-hostname']) return `server name ${target['sni-hostname']}`;
   return target.source ? `clients of ${target.source}` : '';
@@ -109,7 +109,7 @@ export function rowsOf(seen) {
   return rows;
 }
 
-/** What a target's row is found by. */
+/** The text that the search matches a row against. */
 export function textOf(row) {
   return [row.target, row.name, row.where, row.reason, row.error, row.state.word].join('\n').toLowerCase();
 }
@@ -123,7 +123,7 @@ export function groupsOf(rows) {
   return [...groups.values()];
 }
 
-/** Whether somebody still gets new connections of a group, were this one not there. */
+/** Whether this is the only target of its group that gets new connections. */
 export function isLast(row, rows) {
   return row.weight > 0 && !rows.some((other) => other.group === row.group && other !== row && other.weight > 0);
 }

@@ -1,4 +1,4 @@
-// The data path: where it is attached, how full its tables are, and what it did not plainly forward.
+// The data path panel: attached interfaces, table usage, and packets that were not forwarded normally.
 
 import { byId, make, say } from './dom.js';
 import { OUTCOMES, meaningOf, toneOf } from './reasons.js';
@@ -31,7 +31,7 @@ function facts(seen) {
     pairs.push([names[name] ?? name, `${percent(size.entries, size.capacity)} of ${short(size.capacity)} entries`]);
   }
   if (seen.traffic['events-lost'] > 0) {
-    pairs.push(['Lost events', `${plural(seen.traffic['events-lost'], 'connection event')} found no room`]);
+    pairs.push(['Lost events', `${plural(seen.traffic['events-lost'], 'connection event')} lost because the buffer was full`]);
   }
   const list = byId('path-facts');
   if (list.childElementCount !== 2 * pairs.length) {
@@ -53,7 +53,7 @@ function build() {
     },
   };
   return new Table(byId('verdict-table'), {
-    caption: 'Packets that were not plainly forwarded, by reason',
+    caption: 'Packets that were not forwarded normally, by reason',
     columns: [
       lines('Reason', 'wide', (row) => row.reason, meaningOf),
       lines('Verdict', '', (row) => OUTCOMES[row.verdict] ?? row.verdict),
@@ -61,7 +61,7 @@ function build() {
       now,
     ],
     perPage: 12,
-    empty: 'None: every packet was plainly forwarded.',
+    empty: 'None: every packet was forwarded normally.',
     className: 'verdict-rows',
     keyOf: (row) => row.reason,
     toneOf: (row) => row.tone,

@@ -1,4 +1,4 @@
-// Asks the node how it is, again and again, and knows when it last answered.
+// Polls the node's state, and tracks when the node last answered.
 
 import { get } from './api.js';
 import { Rates } from './series.js';
@@ -6,20 +6,23 @@ import { Rates } from './series.js';
 const PERIOD_MS = 2000;
 const LOST_MS = 6000;
 
-/** Of a tab that nobody looks at; its title still tells. */
+/** The poll period of a hidden tab, whose title still shows problems. */
 const HIDDEN_PERIOD_MS = 10000;
 const HIDDEN_LOST_MS = 90000;
 
-/** What has no generation of its own, or ages, is asked for at least so often. */
+/** The longest time between polls of target data, which can change without a new generation. */
 const SLOW_MS = 10000;
 
-/** The configuration is large and seldom another. */
+/** The configuration is large and rarely changes. */
 const CONFIG_MS = 30000;
 
-/** Failures that are a problem of the target. The others are common on the Internet, or have a reason among the packets. */
+/**
+ * Failures that indicate a problem with the target. The other kinds are normal on the Internet, or appear as drop
+ * reasons.
+ */
 export const TARGETS_FAULTS = ['refused', 'unanswered'];
 
-/** What the node said last. */
+/** The latest data from the node. */
 export const seen = {
   status: null,
   traffic: null,
@@ -28,15 +31,15 @@ export const seen = {
   circuits: [],
   dns: [],
   listeners: new Map(),
-  /** How the node stands among its peers; null: not asked yet. */
+  /** The cluster status; null until it has been fetched. */
   cluster: null,
-  /** Those of the cluster, by name. */
+  /** The cluster's nodes, by id. */
   nodes: {},
-  /** When the cluster was last asked for, by the clock below. */
+  /** When the cluster status was last fetched, by performance.now(). */
   clusterAt: 0,
-  /** When the counters were read, by this page's own clock. */
+  /** When the counters were last fetched, by performance.now(). */
   trafficAt: 0,
-  /** When the targets were last asked for, by the same clock. */
+  /** When the targets were last fetched, by performance.now(). */
   targetsAt: 0,
   targetRates: new Rates(),
   failureRates: new Rates(),
@@ -51,7 +54,7 @@ let clusterAskedAt = -CONFIG_MS;
 let timer = null;
 let round = null;
 
-/** Since when there is no answer, in milliseconds; null while there are some. */
+/** Milliseconds since the last answer if the node is unreachable; otherwise null. */
 export function lostFor() {
   const silence = lastSeen === null ? null : performance.now() - lastSeen;
   return silence !== null && (error !== null || silence > (document.hidden ? HIDDEN_LOST_MS : LOST_MS)) ? silence : null;
@@ -61,8 +64,8 @@ export const lastError = () => error;
 
 export const isKnown = () => lastSeen !== null;
 
-/** @param told is called after each round; @param refused with what the node refuses to tell */
-export function start(told, refused) {
+/** Starts polling. Calls `onPoll` after each round, and `refused` if the node denies access. */
+export function start(onPoll, refused) {
   const again = async () => {
     clearTimeout(timer);
     round ??= ask().finally(() => (round = null));
@@ -77,7 +80,7 @@ export function start(told, refused) {
         return;
       }
     }
-    told();
+    onPoll();
     clearTimeout(timer);
     timer = setTimeout(again, document.hidden ? HIDDEN_PERIOD_MS : PERIOD_MS);
   };
@@ -118,7 +121,7 @@ async function askListeners(now) {
 }
 
 function listenerOf(listen) {
-  const ports = listen.port ?? (listen.ports ?? []).join(','); // one, or ranges and several
+  const ports = listen.port ?? (listen.ports ?? []).join(','); // a single port, or a list of ports and ranges
   const places = (listen.addresses ?? [listen.address ?? '*']).map((address) => (address.includes(':') ? `[${address}]:${ports}` : `${address}:${ports}`));
   return `${places.join(' ')} ${(listen.protocols ?? ['tcp', 'udp']).join('+')}`;
 }
@@ -126,7 +129,7 @@ function listenerOf(listen) {
 export const failureKey = (one) => `${one['proxy-name']}|${one['target-id']}|${one.failure}`;
 
 function count(now) {
-  // A counter is absent until its first failure, which would else be missed.
+  // A counter is absent until its first failure. Start it at 0, or that failure would not show as a rate.
   const none = seen.traffic.targets.flatMap((target) => TARGETS_FAULTS.map((failure) => ({ ...target, failure, connections: 0 })));
   seen.failureRates.count(new Map([...none, ...seen.traffic.failures].map((one) => [failureKey(one), one.connections])), now);
   seen.targetRates.count(seen.traffic.targets.map((target) => [`${target['proxy-name']}|${target['target-id']}`, target.opened]), now);

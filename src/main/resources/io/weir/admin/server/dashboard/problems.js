@@ -1,4 +1,4 @@
-// What is wrong, the worst first, each with why and what to do: the first thing to be read at night.
+// The list of problems, worst first, each with its cause and advice.
 
 import { byId, keep, make, mark, say, show } from './dom.js';
 import { groupsOf } from './model.js';
@@ -21,7 +21,7 @@ const OUTAGES = {
   traffic_on_backup: 'This backup carries traffic',
   role_unknown: 'No VRRP state from keepalived',
   health_disputed: 'Nodes disagree about a target',
-  state_not_stored: 'Drains would not outlive a restart',
+  state_not_stored: 'Drains would not survive a restart',
   access_log_loss: 'The access log loses lines',
   reload_failed: 'The last reload failed',
   config_differs: 'The nodes’ configurations differ',
@@ -53,7 +53,7 @@ function* ofNode(seen) {
   }
 }
 
-/** Dead peers are left to ofCluster and groups without a target to ofGroups, which know more of them. */
+/** Skips dead peers and groups without a target, which ofCluster and ofGroups report in more detail. */
 function* ofOutages(seen) {
   for (const outage of seen.status.outages.filter((one) => !['peer_dead', 'no_target'].includes(one.kind))) {
     const tone = outage['stops-traffic'] ? 'bad' : 'warn';
@@ -73,9 +73,9 @@ function* ofCluster(seen) {
   for (const node of Object.values(seen.nodes)) {
     const name = node.name;
     const since = node['since-ms'];
-    if (node.state === 'dead') yield { ...problem('warn', `node ${name}`, `${name} is dead`, `was at ${node.address}; what it carried goes on at its peers`), since };
+    if (node.state === 'dead') yield { ...problem('warn', `node ${name}`, `${name} is dead`, `was at ${node.address}; its peers continue its connections`), since };
     if (node.state === 'suspected') yield { ...problem('warn', `node ${name}`, `${name} does not answer`, `at ${node.address}`), since };
-    if (node.state === 'alive' && !node['in-sync']) yield problem('warn', `node ${name}`, `${name} is not in sync`, 'not all of its facts and connections are known here yet');
+    if (node.state === 'alive' && !node['in-sync']) yield problem('warn', `node ${name}`, `${name} is not in sync`, 'its target states and connections are not fully replicated yet');
   }
 }
 
@@ -97,20 +97,20 @@ function* ofGroups(seen) {
       yield { ...problem('bad', `none ${rows[0].group}`, `${where}: no target takes new connections`, rows.length === 1 ? 'the one target is out' : `all ${plural(rows.length, 'target')} are out`), find: proxy };
     } else if (rows.some((row) => row.state.name === 'failing')) {
       const causes = [...new Set(rows.map(causeOf).filter(Boolean))].slice(0, CAUSES).join('; ');
-      const title = `${where}: all targets fail, and keep their weights because none is better`;
+      const title = `${where}: all targets fail, so they keep their configured weights`;
       yield { ...problem('bad', `all ${rows[0].group}`, title, causes), find: proxy };
     }
   }
 }
 
-/** What each target's row says of itself; many with the same trouble are one problem. */
+/** Problems of single targets. Targets of a proxy with the same state and cause are merged into one problem. */
 function* ofTargets(seen) {
   const alike = new Map();
   for (const row of seen.rows) {
     if (row.state.tone === 'good' || row.state.name === 'failing') continue;
     const key = `${row.proxy}|${row.state.name}|${causeOf(row)}`;
     if (!alike.has(key)) alike.set(key, new Map());
-    alike.get(key).set(row.target, row); // once, however many routes have it
+    alike.get(key).set(row.target, row); // a target in several routes counts once
   }
   for (const [key, targets] of alike) {
     const rows = [...targets.values()];
@@ -138,7 +138,7 @@ function causeOf(row) {
   return row.state.name === 'recovering' ? row.reason : '';
 }
 
-/** @return since when a target is as it is, in milliseconds; null: not known */
+/** @return how long the target has been in its state, in milliseconds; null if unknown */
 function sinceOf(row) {
   if (row.state.name === 'open' || row.state.name === 'heldOpen' || row.state.name === 'trial') return row.circuit['since-ms'];
   return ['failing', 'unhealthy', 'heldUp', 'recovering'].includes(row.state.name) ? row.since : null;
@@ -168,7 +168,7 @@ function headline(problems, rows) {
 
 let all = false;
 
-/** @param find shows targets by a text and a tone */
+/** @param find filters the targets table by a text and a tone */
 export function render(seen, isLive, find) {
   const problems = problemsOf(seen);
   const [tone, title] = headline(problems, seen.rows);

@@ -1,9 +1,9 @@
-// What a counter did lately: rates from what it was each time we asked, and the line that shows them.
+// Time series of counter rates, and the sparklines that show them.
 
-/** As many samples as a graph shows. */
+/** The number of samples in a graph. */
 export const LENGTH = 60;
 
-/** Two polls were missed: what came meanwhile belongs to no moment. */
+/** After a gap of two missed polls, the rate counts as unknown. */
 const GAP_MS = 7000;
 
 export class Series {
@@ -11,7 +11,7 @@ export class Series {
     this.values = [];
   }
 
-  /** @param value null: not known */
+  /** @param value the sample; null if unknown */
   add(value) {
     this.values.push(value);
     if (this.values.length > LENGTH) this.values.shift();
@@ -26,7 +26,7 @@ export class Series {
   }
 }
 
-/** Rates a second of a counter. One that is less than before has begun anew. */
+/** The per-second rate of a counter. A decrease means that the counter was reset. */
 export class Rate extends Series {
   constructor() {
     super();
@@ -42,7 +42,7 @@ export class Rate extends Series {
   }
 }
 
-/** Rates by key; those of keys that are no longer counted are forgotten. */
+/** Rates by key. Keys that are no longer reported are removed. */
 export class Rates {
   constructor() {
     this.all = new Map();
@@ -71,7 +71,7 @@ export class Rates {
 const SVG = 'http://www.w3.org/2000/svg';
 const HEIGHT = 24;
 
-/** An empty graph. What it shows stands as text beside it. */
+/** Creates an empty graph. It is hidden from screen readers, because its value is shown as text beside it. */
 export function graph() {
   const svg = document.createElementNS(SVG, 'svg');
   svg.setAttribute('class', 'spark');
@@ -86,14 +86,14 @@ export function graph() {
   return svg;
 }
 
-/** @param series null: nothing is known */
+/** @param series the samples; null if there are none */
 export function draw(svg, series) {
   const [area, line] = linesOf(series ? series.values : []);
   if (svg.firstChild.getAttribute('d') !== area) svg.firstChild.setAttribute('d', area);
   if (svg.lastChild.getAttribute('d') !== line) svg.lastChild.setAttribute('d', line);
 }
 
-/** From the right, the latest, to the left; where nothing is known, the line breaks. */
+/** Builds the SVG paths, with the latest sample at the right edge. Unknown samples leave a gap. */
 function linesOf(values) {
   const most = values.reduce((peak, value) => Math.max(peak, value ?? 0), 0) || 1;
   const shift = LENGTH - values.length;

@@ -1,15 +1,14 @@
-// A table of which one page is in the document, so that a thousand rows cost what fifty do.
+// A paged table. Only the current page is in the DOM, so a thousand rows cost no more than one page.
 
 import { keep, make, mark, say, show } from './dom.js';
 import { draw, graph } from './series.js';
 import { count } from './words.js';
 
 /**
- * A column: its heading, the class of its cells, and what it puts in a cell: `create(cell)` once, `update(cell, row)`
- * whenever something may be otherwise.
+ * Each column has a title, a cell class, `create(cell)` to build a cell once, and `update(cell, row)` to refresh it.
  */
 export class Table {
-  /** @param cards whether rows become cards on a narrow screen, where the roles of a table must be said again */
+  /** ARIA roles are set explicitly, because rows become cards on narrow screens and would lose their table roles. */
   constructor(parent, { caption, columns, perPage, empty, className = '', keyOf, toneOf = () => null }) {
     this.columns = columns;
     this.perPage = perPage;
@@ -70,7 +69,7 @@ export class Table {
     say(this.where, shown.length ? `${count(from + 1)} to ${count(from + shown.length)} of ${count(this.rows.length)}` : '');
   }
 
-  /** A button that can do nothing more leaves the focus to the other. */
+  /** Enables or disables a pager button. A disabled button passes the focus to the other one. */
   allow(button, allowed, other) {
     const isFocused = document.activeElement === button;
     button.disabled = !allowed;
@@ -95,7 +94,7 @@ export class Table {
   }
 }
 
-/** A cell of one or more lines of text: the first plain, the others small. */
+/** A column whose cells have one main line of text and optional smaller lines. */
 export function lines(title, className, first, ...others) {
   return {
     title,
@@ -107,12 +106,12 @@ export function lines(title, className, first, ...others) {
   };
 }
 
-/** Makes a cell of a rate and its graph. */
+/** Creates a cell with a rate and its graph. */
 export function pace(cell) {
   cell.append(make('div', { class: 'pace' }, make('span', {}), graph()));
 }
 
-/** @param series null: nothing is known */
+/** @param series the samples; null if there are none */
 export function showPace(cell, text, series) {
   const [number, line] = cell.firstChild.children;
   say(number, text);

@@ -1,4 +1,4 @@
-// The table of targets: search, states, order, and what an operator can do with one.
+// The table of targets, with search, state filters, sorting and the operator's actions.
 
 import { byId, make, mark, say } from './dom.js';
 import { textOf } from './model.js';
@@ -28,7 +28,7 @@ let table = null;
 let latest = null;
 let chips = [];
 
-/** @param act is called with a row and 'drain', 'undrain' or 'weigh'; null: nothing can be changed */
+/** @param act called with a row and 'drain', 'undrain' or 'weigh'; null for read-only access */
 export function start(act) {
   table = new Table(byId('target-table'), {
     caption: 'Targets',
@@ -57,7 +57,7 @@ function choose(change) {
   if (latest) render(latest.seen, latest.isLive);
 }
 
-/** Shows what has this text and tone, and goes there. */
+/** Filters the table by text and tone, and scrolls to it. */
 export function find(text, tone) {
   byId('find').value = text;
   choose({ text, tone: tone ?? '' });
@@ -100,7 +100,7 @@ function columns(act) {
       mark(cell.firstChild, 'data-tone', row.state.tone);
       say(cell.firstChild.firstChild, row.state.mark);
       say(cell.firstChild.lastChild, row.state.word);
-      const since = row.circuit?.['since-ms'] ?? null; // of its health, the column beside says it
+      const since = row.circuit?.['since-ms'] ?? null; // the health column shows the age of the health status
       say(cell.lastChild, since === null ? '' : `for ${span(since + row.aged)}`);
     },
   };
@@ -137,7 +137,7 @@ function errorOf(row) {
   return row.status === 'unhealthy' ? row.error : `last error was ${row.error}`;
 }
 
-/** A drain that is over still keeps the target from its weight, until it is undone. */
+/** A finished drain still withholds the target's weight until it is undrained. */
 export const isDrained = (row) => row.drain !== undefined && row.drain.status !== 'cancelled';
 
 function actions(act) {

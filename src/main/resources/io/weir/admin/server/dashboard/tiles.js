@@ -1,4 +1,4 @@
-// The node's traffic as a whole: four numbers and what they did in the last minutes.
+// The node's total traffic: four numbers with their recent history.
 
 import { byId, make, say } from './dom.js';
 import { draw, graph, Rate, Series } from './series.js';
@@ -38,7 +38,7 @@ function build() {
   byId('tiles').append(...parts.map((part) => part.element));
 }
 
-/** @param isLive otherwise there is no "now" */
+/** @param isLive whether the node is reachable; otherwise no current values are shown */
 export function render(isLive) {
   if (!parts.length) build();
   TILES.forEach(([, series, value, note], index) => {

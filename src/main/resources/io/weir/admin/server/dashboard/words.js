@@ -1,4 +1,4 @@
-// Numbers and times as people read them.
+// Formats numbers and times for display.
 
 const whole = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
 const fine = new Intl.NumberFormat('en', { maximumFractionDigits: 1 });
@@ -10,7 +10,7 @@ export function count(number) {
   return whole.format(number);
 }
 
-/** Three digits and a prefix. */
+/** A short number with an SI prefix. */
 export function short(number) {
   let rest = Math.abs(number);
   let unit = 0;
@@ -22,7 +22,7 @@ export function short(number) {
   return (number < 0 ? '−' : '') + digits.format(rest) + UNITS[unit];
 }
 
-/** @param rate a number, or null: not known */
+/** @param number the rate; null if unknown */
 export function rate(number, unit) {
   return number === null ? NOTHING : short(number) + unit;
 }
@@ -59,7 +59,7 @@ export function percent(part, all) {
   return share > 0 && share < 1 ? '<1 %' : `${Math.round(share)} %`;
 }
 
-/** The reader's time of day of an RFC 3339 moment. */
+/** The local time of day of an RFC 3339 timestamp. */
 export function clock(moment) {
   const date = new Date(moment);
   return Number.isNaN(date.getTime()) ? '' : date.toLocaleTimeString('en-GB');
