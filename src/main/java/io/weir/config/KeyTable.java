@@ -11,7 +11,6 @@ import io.weir.config.keys.SettingsKeys;
 import io.weir.config.keys.TargetKeys;
 import io.weir.config.schema.Key;
 import io.weir.config.schema.Structure;
-import io.weir.model.HealthCheck;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -78,9 +77,7 @@ public final class KeyTable {
         String range = key.kind().schema().get("enum") instanceof List<?> words
                 ? others(text, words)
                 : range(key.kind().schema());
-        if (key.fallback().filter(HealthCheck.Type.class::isInstance).isPresent()) {
-            return text; // docs/health-checks.md lists the types, which KindsOfChecksTest verifies
-        }
+        
         return range.isEmpty() ? text : text + "; " + range;
     }
 

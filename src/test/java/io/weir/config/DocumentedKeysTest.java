@@ -53,10 +53,15 @@ final class DocumentedKeysTest {
     private static boolean says(Row found, Row declared) {
         return found.key().equals(declared.key())
                 && begins(found.meaning(), declared.meaning())
-                && begins(found.missing(), declared.missing());
+                && begins(found.missing(), required(declared));
     }
 
-    private static boolean begins(String cell, String declared) {
+    /** The types of health checks are listed only in docs/health-checks.md, which KindsOfChecksTest verifies. */
+private static String required(Row declared) {
+return declared.key().equals(":type") ? declared.missing().replaceFirst(";.*", "") : declared.missing();
+}
+
+private static boolean begins(String cell, String declared) {
         return cell.startsWith(declared) && cell.substring(declared.length()).matches("|[^\\w`].*");
     }
 }
