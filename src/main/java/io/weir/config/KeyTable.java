@@ -77,7 +77,7 @@ public final class KeyTable {
         String range = key.kind().schema().get("enum") instanceof List<?> words
                 ? others(text, words)
                 : range(key.kind().schema());
-        
+
         return range.isEmpty() ? text : text + "; " + range;
     }
 

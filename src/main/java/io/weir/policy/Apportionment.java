@@ -17,7 +17,7 @@ final class Apportionment {
     static int[] of(int[] weights, int whole) {
         long sum = sum(weights);
         if (sum == 0) {
-            throw new IllegalArgumentException("nothing can be shared out when all weights are zero");
+            throw new IllegalArgumentException("all weights are zero");
         }
         int[] shares = new int[weights.length];
         long[] remainders = new long[weights.length];
@@ -42,7 +42,7 @@ final class Apportionment {
         long sum = 0;
         for (int weight : weights) {
             if (weight < 0) {
-                throw new IllegalArgumentException("a weight is not negative: " + weight);
+                throw new IllegalArgumentException("a weight must not be negative: " + weight);
             }
             sum += weight;
         }

@@ -20,7 +20,8 @@ public record Exclusion(Cause cause, String detail) {
 
     public Exclusion {
         if (cause == Cause.HALF_OPEN || cause == Cause.RECOVERING) {
-            throw new IllegalArgumentException("'" + cause.text() + "' lowers a weight, it excludes nobody");
+            throw new IllegalArgumentException(
+                    "'" + cause.text() + "' only lowers a weight and cannot be an exclusion");
         }
     }
 

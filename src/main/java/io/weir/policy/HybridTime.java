@@ -21,7 +21,7 @@ public record HybridTime(long millis, int counter, NodeId node) implements Compa
 
     public HybridTime {
         if (millis < 0 || millis > LATEST || counter < 0) {
-            throw new IllegalArgumentException("no time is " + millis + " ms and " + counter);
+            throw new IllegalArgumentException("invalid timestamp: " + millis + " ms, counter " + counter);
         }
     }
 

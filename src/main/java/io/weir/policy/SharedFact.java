@@ -83,7 +83,7 @@ public sealed interface SharedFact {
         public Circuit {
             if (epoch < 1 || held && !open) {
                 throw new IllegalArgumentException(
-                        "no circuit is in epoch " + epoch + (held ? ", held and closed" : ""));
+                        "invalid circuit: epoch " + epoch + (held ? ", held and closed" : ""));
             }
         }
 

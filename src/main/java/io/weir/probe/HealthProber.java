@@ -279,7 +279,7 @@ public final class HealthProber implements AutoCloseable {
         long now = clock.getAsLong();
         if (lastWarning.isEmpty() || now - lastWarning.getAsLong() > WARNING_INTERVAL_NANOS) {
             lastWarning = OptionalLong.of(now);
-            LOG.warn("targets keep their status, as checks cannot be made: {}", notMade.message());
+            LOG.warn("health checks cannot run, so targets keep their status: {}", notMade.message());
         }
     }
 

@@ -148,7 +148,7 @@ final class AccessLogWriter implements AutoCloseable {
                 lostRecently(System.nanoTime());
             } while (!stop.await(failure.isPresent() ? RETRY_INTERVAL.toMillis() : 0, TimeUnit.MILLISECONDS));
         } catch (InterruptedException ended) {
-            LOG.warn("access log {}: interrupted, no line is written any more", file.path());
+            LOG.warn("access log {}: the writer was interrupted and has stopped", file.path());
         }
     }
 
@@ -205,7 +205,7 @@ final class AccessLogWriter implements AutoCloseable {
         boolean first = failure.isEmpty();
         failure = Optional.of(describe(failed));
         if (first) {
-            LOG.error("access log {}: {}; lines wait, at most :buffer-size of them", file.path(), describe(failed));
+            LOG.error("access log {}: {}; buffering up to :buffer-size lines", file.path(), describe(failed));
         }
     }
 

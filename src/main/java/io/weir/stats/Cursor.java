@@ -33,7 +33,7 @@ public record Cursor(Flow.Peer client, Flow.Peer vip, Protocol protocol) impleme
     }
 
     private static String refusal(String text) {
-        return "'" + text + "' is no place in the list of connections: take it from the page before";
+        return "'" + text + "' is not a valid position: use the value of next from the previous page";
     }
 
     private static Flow.Peer peer(String text) {

@@ -57,11 +57,11 @@ final class DocumentedKeysTest {
     }
 
     /** The types of health checks are listed only in docs/health-checks.md, which KindsOfChecksTest verifies. */
-private static String required(Row declared) {
-return declared.key().equals(":type") ? declared.missing().replaceFirst(";.*", "") : declared.missing();
-}
+    private static String required(Row declared) {
+        return declared.key().equals(":type") ? declared.missing().replaceFirst(";.*", "") : declared.missing();
+    }
 
-private static boolean begins(String cell, String declared) {
+    private static boolean begins(String cell, String declared) {
         return cell.startsWith(declared) && cell.substring(declared.length()).matches("|[^\\w`].*");
     }
 }

@@ -295,7 +295,7 @@ class ClusterLabTest {
                     () -> get(1, "cluster/status").at("/sync/own").asInt() == 1);
             JsonNode explained =
                     get(2, "'explain?client=192.0.2.10:" + conversation.local().getPort() + "&vip=" + VIP + ":80'");
-            assertThat(explained.path("steps").toString()).contains("lb-1 carries it, and this node holds it ready");
+            assertThat(explained.path("steps").toString()).contains("lb-1 carries it, and this node has a replica");
             assertThat(explained.path("target").asText()).isEqualTo(SERVER + ":8080");
 
             int promoted = get(2, "cluster/status").at("/sync/promoted").asInt();

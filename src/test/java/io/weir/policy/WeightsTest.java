@@ -142,7 +142,7 @@ class WeightsTest {
     @Test
     void a_cause_that_only_lowers_the_weight_cannot_be_an_exclusion() {
         assertThatThrownBy(() -> new Exclusion(Cause.RECOVERING, ""))
-                .hasMessage("'recovering' lowers a weight, it excludes nobody");
+                .hasMessage("'recovering' only lowers a weight and cannot be an exclusion");
     }
 
     private static List<Candidate> candidates(String text) {

@@ -80,7 +80,7 @@ final class MetricsPage extends Handler.Abstract {
             }
         }
         throw new IllegalStateException(
-                "other scrapes have taken their share of the heap for " + TIMEOUT.toSeconds() + " s; " + Heap.ADVICE);
+                "other scrapes have used up the memory for metrics for " + TIMEOUT.toSeconds() + " s; " + Heap.ADVICE);
     }
 
     private static void send(List<MetricFamily> families, Format format, Response response, Callback callback) {

@@ -50,7 +50,7 @@ public final class ReloadCounts {
     /** @param reasons the error messages; at least one */
     public synchronized void failed(Result result, List<String> reasons) {
         counts.merge(result, 1L, Long::sum);
-        failure = Optional.of("the last reload failed, and what ran before goes on: "
+        failure = Optional.of("the last reload failed, so the previous configuration stays in force: "
                 + Problems.foremost(reasons).lines().findFirst().orElse("")
                 + (reasons.size() > 1 ? " (and " + (reasons.size() - 1) + " more in the log)" : "")
                 + (result == Result.REFUSED ? "; correct the file" : "; remove the cause") + ", then 'weir reload'");

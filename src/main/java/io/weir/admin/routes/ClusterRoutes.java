@@ -112,7 +112,7 @@ record ClusterRoutes(ManagedNode node, Cluster cluster) {
         if (result.isAlone()) {
             parts.add("no peer is alive, so there is nothing to compare");
             named(parts, "dead: ", dead);
-            parts.add("'weir cluster nodes' names those that were met");
+            parts.add("'weir cluster nodes' lists the known nodes");
             return new RouteResponse.Done(dead.isEmpty(), String.join("; ", parts));
         }
         named(parts, "in sync with ", result.agreed());

@@ -251,7 +251,7 @@ public record ConnectionRoutes(ManagedNode node) {
     private EndedView end(Request request) {
         ConnectionFilter filter = filter(request);
         if (filter.equals(ConnectionFilter.ALL) && !request.query("all").equals(Optional.of("true"))) {
-            throw HttpError.invalid("?all", "name a filter, or say ?all=true to end every connection");
+            throw HttpError.invalid("?all", "give a filter, or use ?all=true to end every connection");
         }
         return new EndedView(oneAtATime(() -> node.connections().end(filter)));
     }

@@ -39,6 +39,6 @@ record InterfaceRoutes(ManagedNode node) {
     private RouteResponse detach(Request request) {
         String name = request.path("name");
         node.operations().interfaces().detach(List.of(name));
-        return RouteResponse.done("the data path is off " + name + " until it is attached again");
+        return RouteResponse.done("the data path is detached from " + name + " until it is attached again");
     }
 }

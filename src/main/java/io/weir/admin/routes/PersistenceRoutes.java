@@ -58,7 +58,7 @@ public record PersistenceRoutes(ManagedNode node) {
     private ClearedView clear(Request request) {
         Persistence.Filter filter = filter(request);
         if (filter.equals(Persistence.Filter.ALL) != request.flag("all")) {
-            throw HttpError.invalid("?all", "name a proxy, a client or a server, or else say all=true");
+            throw HttpError.invalid("?all", "give either a proxy, client or server filter, or all=true");
         }
         return new ClearedView(node.persistence().clear(filter));
     }

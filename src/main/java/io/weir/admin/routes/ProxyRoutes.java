@@ -78,7 +78,7 @@ record ProxyRoutes(ManagedNode node, Views views) {
     private RouteResponse remove(Request request) {
         String name = request.path("name");
         node.operations().proxies().remove(name);
-        return RouteResponse.done("proxy '" + name + "' is removed; its established connections go on");
+        return RouteResponse.done("proxy '" + name + "' is removed; its established connections continue");
     }
 
     private ProxyView setWeight(Request request) {

@@ -194,7 +194,7 @@ public final class Request implements AutoCloseable {
         try (InputStream in = context.bodyInputStream()) {
             String text = new String(readAll(in, MAX_BODY), StandardCharsets.UTF_8).strip();
             if (!text.isEmpty() && !text.matches("\\{\\s*}|null")) {
-                throw HttpError.invalid("", "this path takes no body: leave it out, or say it in the query");
+                throw HttpError.invalid("", "this path takes no body: leave it out, or use query parameters");
             }
         } catch (IOException gone) {
             throw cutOff();
@@ -202,7 +202,7 @@ public final class Request implements AutoCloseable {
     }
 
     private static HttpError cutOff() {
-        return new HttpError(400, "body-cut-off", "the body did not come whole");
+        return new HttpError(400, "body-cut-off", "the body is incomplete");
     }
 
     /**
@@ -225,7 +225,8 @@ public final class Request implements AutoCloseable {
                 throw new HttpError(413, "body-too-large", "a body has at most " + maxBytes + " bytes");
             }
             if (System.nanoTime() - start > TIMEOUT.toNanos()) {
-                throw new HttpError(408, "body-too-slow", "a body comes within " + TIMEOUT.toSeconds() + " seconds");
+                throw new HttpError(
+                        408, "body-too-slow", "the body must arrive within " + TIMEOUT.toSeconds() + " seconds");
             }
         }
         return body.toByteArray();

@@ -55,7 +55,7 @@ public final class RequestMemoryLimits {
         return share.take(bytes, TIMEOUT)
                 .orElseThrow(() -> HttpErrors.unavailable(
                         "busy",
-                        "other " + others + " have taken their share of the heap for " + TIMEOUT.toSeconds()
-                                + " s: ask again, with fewer requests at once"));
+                        "other " + others + " have used up their memory for " + TIMEOUT.toSeconds()
+                                + " s: retry with fewer concurrent requests"));
     }
 }

@@ -150,7 +150,7 @@ public record RevisionRoutes(ManagedNode node) {
     private RouteResponse apply(Request request) {
         Fields fields = request.fields(Request.MAX_REVISION_BODY);
         Revisions.Draft draft = new Revisions.Draft(
-                fields.text("name", "write what errors and the history call it").orElse("the text"),
+                fields.text("name", "write a name for errors and the history").orElse("the text"),
                 fields.requiredText("text", "write a configuration in EDN"),
                 fields.text("parent", "write the number or id of a revision"),
                 fields.whole("confirm-sec", 1, LONGEST_CONFIRM_SEC).orElse(0L).intValue());

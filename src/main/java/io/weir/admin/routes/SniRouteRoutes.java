@@ -73,7 +73,7 @@ record SniRouteRoutes(ManagedNode node, Views views) {
     private RouteResponse remove(Request request) {
         String hostname = addressed(request).sniHostname();
         node.operations().sniRoutes(request.path("name")).remove(hostname);
-        return RouteResponse.done("the route for " + hostname + " is removed; established connections go on");
+        return RouteResponse.done("the route for " + hostname + " is removed; established connections continue");
     }
 
     private Proxy proxy(Request request) {

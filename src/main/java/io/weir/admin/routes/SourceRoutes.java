@@ -67,7 +67,7 @@ record SourceRoutes(ManagedNode node, Views views) {
         node.proxy(proxy);
         Source source = node.config().source(request.path("source"));
         node.operations().routes(proxy).remove(source);
-        return RouteResponse.done("the route for " + source.text() + " is removed; established connections go on");
+        return RouteResponse.done("the route for " + source.text() + " is removed; established connections continue");
     }
 
     private SourceRouteView replaceTargets(Request request) {

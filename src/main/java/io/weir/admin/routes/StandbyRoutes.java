@@ -41,7 +41,7 @@ record StandbyRoutes(ManagedNode node) {
                                                 + rebootWarning())))),
                 Route.delete("standby", "Leave standby").by(request -> {
                     standby.end();
-                    return RouteResponse.done("this node takes part again as soon as it is ready");
+                    return RouteResponse.done("this node returns to service as soon as it is ready");
                 }));
     }
 }

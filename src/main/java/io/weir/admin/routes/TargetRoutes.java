@@ -96,7 +96,7 @@ record TargetRoutes(ManagedNode node) {
                         "reset",
                         "Close a target's circuit and reset its counters",
                         circuits::reset,
-                        "closed, and nothing is counted"));
+                        "closed, and its counters are reset"));
     }
 
     private static Route circuit(

@@ -85,7 +85,7 @@ final class Authenticator {
     private Grant grant(ApiKeys keys, Caller caller) {
         String key = caller.key()
                 .orElseThrow(() -> unauthorized(
-                        Reason.NO_KEY, caller, "show a key: X-API-Key: KEY, or Authorization: Bearer KEY"));
+                        Reason.NO_KEY, caller, "send a key: X-API-Key: KEY, or Authorization: Bearer KEY"));
         Grant grant = guesses.grant(caller.address(), key, keys, System.nanoTime())
                 // Local users must not be able to lock the operator out.
                 .or(() -> Optional.of(caller.address()).filter(isOwn).map(_ -> guesses.grantThrottled(key, keys)))
@@ -95,7 +95,7 @@ final class Authenticator {
                                     429,
                                     "too-many-wrong-keys",
                                     "too many wrong keys came from " + caller.address()
-                                            + ": no key from there is looked at now; try again in some seconds, or on the node's"
+                                            + ": that address is locked out; try again in a few seconds, or from the node's"
                                             + " host")
                             .withHeader("Retry-After", "1");
                 });
@@ -129,7 +129,7 @@ final class Authenticator {
                     Reason.FOREIGN_HOST,
                     caller,
                     "foreign-host",
-                    "without a key only names of this host are answered, such as localhost; call it so, or set an :api-key");
+                    "without a key only names of this host are answered, such as localhost; use such a name, or set an :api-key");
         }
         Optional<String> foreign =
                 caller.header("Origin").filter(origin -> !isDashboard(origin, caller) && !isNamed(origin));
@@ -147,7 +147,7 @@ final class Authenticator {
                 mayRead
                         ? "without a key, pages of any origin may not make changes or see clients; name the page's origin in"
                                 + " :allowed-origins, or set an :api-key"
-                        : "pages of other origins may not call; name theirs in :allowed-origins");
+                        : "requests from other origins are refused; add the page's origin to :allowed-origins");
     }
 
     private boolean isLocal(String host) {

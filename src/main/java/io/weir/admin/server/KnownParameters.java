@@ -33,7 +33,7 @@ final class KnownParameters {
             if (!known.contains(name)) {
                 wrong.add(new Detail("?" + name, "unknown parameter \"" + name + "\"; " + suggestion(name, known)));
             } else if (values.size() > 1) {
-                wrong.add(new Detail("?" + name, "is there " + values.size() + " times; once is enough"));
+                wrong.add(new Detail("?" + name, "is given " + values.size() + " times; give it once"));
             } else if (values.getFirst().isBlank()) {
                 wrong.add(new Detail("?" + name, "is empty; give it a value, or leave it out"));
             }

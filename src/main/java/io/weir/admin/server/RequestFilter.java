@@ -96,14 +96,14 @@ final class RequestFilter {
                     400,
                     "method-override",
                     "the header " + Header.X_HTTP_METHOD_OVERRIDE
-                            + " is not taken here; send the request by the method you mean");
+                            + " is not supported; send the request with the intended method");
         }
     }
 
     private static void refuseUnknown(String method, String path, Set<String> methods) {
         if (!methods.isEmpty()) {
             String allowed = String.join(", ", methods);
-            throw new HttpError(405, "method-not-allowed", method + " is not for this path; it takes " + allowed)
+            throw new HttpError(405, "method-not-allowed", method + " is not allowed for this path; use " + allowed)
                     .withHeader("Allow", allowed);
         }
         throw new HttpError(404, "unknown-path", "there is no such path; GET /api/v1/openapi.json lists them");

@@ -66,7 +66,7 @@ final class ResponseBody extends OutputStream {
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {
         if (System.nanoTime() - startNanos > TIMEOUT.toNanos()) {
-            throw new IOException("the caller has not read it within " + TIMEOUT.toSeconds() + " s");
+            throw new IOException("the client did not read the response within " + TIMEOUT.toSeconds() + " s");
         }
         if (socket == null && beginning.size() + length >= LARGE) {
             socket = open();

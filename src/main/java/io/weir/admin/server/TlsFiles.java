@@ -48,8 +48,7 @@ final class TlsFiles {
             return context;
         } catch (GeneralSecurityException | IOException e) {
             throw new UnusableFileException(
-                    "the TLS key " + files.key() + " does not go with " + files.certificate() + ": " + e.getMessage(),
-                    e);
+                    "the TLS key " + files.key() + " does not match " + files.certificate() + ": " + e.getMessage(), e);
         }
     }
 
@@ -72,7 +71,7 @@ final class TlsFiles {
             throw new UnusableFileException(
                     what + " is not valid yet: is the clock right? (" + e.getMessage() + ")", e);
         } catch (GeneralSecurityException e) {
-            throw new UnusableFileException(what + " is no good: " + e.getMessage(), e);
+            throw new UnusableFileException(what + " is invalid: " + e.getMessage(), e);
         }
     }
 

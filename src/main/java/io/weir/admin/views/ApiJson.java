@@ -69,7 +69,8 @@ public final class ApiJson {
         try (JsonParser parser = MAPPER.createParser(body)) {
             return onlyValue(parser);
         } catch (JsonProcessingException refused) {
-            throw new HttpError(400, "malformed-json", "the body is no JSON: " + reason(refused) + place(refused));
+            throw new HttpError(
+                    400, "malformed-json", "the body is not valid JSON: " + reason(refused) + place(refused));
         } catch (IOException refused) {
             throw new HttpError(400, "malformed-json", "the body could not be read");
         }
@@ -83,7 +84,7 @@ public final class ApiJson {
             Object read = plain(parser);
             if (parser.nextToken() != null) {
                 throw new JsonParseException(
-                        parser, "more follows its end; send one value", parser.currentTokenLocation());
+                        parser, "there is data after the value; send one value", parser.currentTokenLocation());
             }
             return read;
         } catch (StreamConstraintsException exceeded) {
@@ -101,7 +102,7 @@ public final class ApiJson {
     private static String reason(JsonProcessingException refused) {
         String message = String.valueOf(refused.getOriginalMessage());
         if (message.startsWith("Unrecognized token")) {
-            return "a string stands in double quotes";
+            return "strings need double quotes";
         }
         if (message.startsWith("Unexpected end-of-input")) {
             return "it ends too early; close each string and bracket";

@@ -158,7 +158,7 @@ final class Explainer {
     private void record(Prediction.Recorded record, Optional<String> node) {
         step(
                 "record",
-                node.map(peer -> peer + " carries it, and this node holds it ready")
+                node.map(peer -> peer + " carries it, and this node has a replica")
                                 .orElse(record.state() + " on this node")
                         + "; it began " + record.age().toSeconds() + " s ago"
                         + (node.isEmpty()

@@ -141,7 +141,7 @@ class AccessTest {
         assertThatThrownBy(() -> AdminServer.requireFiles(
                         settings(Optional.empty(), Optional.of(pipe), Optional.empty(), List.of())))
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessageContaining("no regular file");
+                .hasMessageContaining("not a regular file");
     }
 
     @ParameterizedTest

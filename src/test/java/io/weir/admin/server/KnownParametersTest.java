@@ -83,7 +83,7 @@ class KnownParametersTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "proxy=web&proxy=web           | 422 | ?proxy: is there 2 times; once is enough",
+                "proxy=web&proxy=web           | 422 | ?proxy: is given 2 times; give it once",
                 "proxy=                        | 422 | ?proxy: is empty; give it a value, or leave it out",
                 "proxy                         | 422 | ?proxy: is empty; give it a value, or leave it out",
                 "proxy=web&target=%20          | 422 | ?target: is empty; give it a value, or leave it out",
@@ -130,7 +130,7 @@ class KnownParametersTest {
                 rig.post("/api/v1/config", "{\"settings\": {\"admin-api\": {\"api-key\": s3cret}}}");
 
         assertThat(answer.statusCode()).isEqualTo(400);
-        assertThat(answer.body()).contains("a string stands in double quotes").doesNotContain("s3cret");
+        assertThat(answer.body()).contains("strings need double quotes").doesNotContain("s3cret");
     }
 
     @Test

@@ -79,7 +79,7 @@ class ClusterCommandTest extends NodeCommandFixture {
         assertThat(run("cluster", "sync")).isEqualTo(exitCode);
         assertThat(out.toString())
                 .isEqualTo("no peer is alive, so there is nothing to compare" + dead
-                        + "; 'weir cluster nodes' names those that were met\n");
+                        + "; 'weir cluster nodes' lists the known nodes\n");
     }
 
     @Test

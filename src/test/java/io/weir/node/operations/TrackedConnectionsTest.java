@@ -177,6 +177,6 @@ class TrackedConnectionsTest {
     void a_malformed_cursor_is_refused(String text) {
         assertThatThrownBy(() -> Cursor.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("is no place in the list of connections");
+                .hasMessageContaining("is not a valid position");
     }
 }
