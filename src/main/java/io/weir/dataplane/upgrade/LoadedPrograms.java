@@ -76,9 +76,10 @@ public record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffie
                 }
                 Attachments attachments = new Attachments(
                         pins, new TcHook(pins, record, how.kind()), new OwnedInterfaces(record), objects);
-                Takeover takeover = new Takeover(pins.sets(), objects, sizes, attachments, how);
-                Jiffies jiffies = takeover.run(own, adopted.keySet(), opened.subList(1, opened.size()));
-                return new LoadedPrograms(objects, attachments, jiffies, takeover.summary());
+                try (Takeover takeover = new Takeover(pins.sets(), objects, sizes, attachments, how)) {
+                    Jiffies jiffies = takeover.run(own, adopted.keySet(), opened.subList(1, opened.size()));
+                    return new LoadedPrograms(objects, attachments, jiffies, takeover.summary(adopted.keySet()));
+                }
             } catch (RuntimeException failed) {
                 objects.close();
                 throw failed;

@@ -47,7 +47,7 @@ import java.util.stream.Stream;
  * A flow that is confirmed after the last copy and before its hook is replaced is unknown until COMPLETED. Meanwhile, a listener
  * with a VIP picks it up and chooses the same target by its hash.
  */
-public final class Takeover {
+public final class Takeover implements AutoCloseable {
 
     /**
      * Flows that were confirmed this long before the copy are copied again, because the clocks are not read at the same moment.
@@ -56,12 +56,13 @@ public final class Takeover {
 
     private final MapSets sets;
     private final BpfObjects objects;
+    private final FlowCommands commands;
+    private final SettingsTable settings;
     private final Sizes sizes;
     private final Attachments attachments;
     private final Set<String> listening;
     private final Steps steps;
     private final List<Migration> migrations = new ArrayList<>();
-    private String summary = "";
 
     public enum Step {
         MADE,
@@ -90,6 +91,8 @@ public final class Takeover {
         this.attachments = attachments;
         this.listening = how.listening();
         this.steps = how.steps();
+        this.commands = new FlowCommands(objects);
+        this.settings = new SettingsTable(objects.map(MapShape.SETTINGS));
     }
 
     /**
@@ -101,34 +104,32 @@ public final class Takeover {
      * @return the tick rate of the BPF clock
      */
     Jiffies run(MapSets.Opened own, Set<String> adopted, List<MapSets.Opened> others) {
-        try (FlowCommands commands = new FlowCommands(objects)) {
-            return run(own, adopted, others, commands);
-        }
-    }
 
-    private Jiffies run(MapSets.Opened own, Set<String> adopted, List<MapSets.Opened> others, FlowCommands commands) {
         boolean isNew = MapShape.ALL.stream().anyMatch(shape -> !adopted.contains(shape.name()));
-        List<MapSets.Opened> sources = sources(own, others, isNew);
+        List<MapSets.Opened> sources = new ArrayList<>(others);
+        if (isNew && !own.maps().isEmpty()) {
+            sources.add(own);
+        }
         if (isNew && !sources.isEmpty()) {
             requireRoom(sources.getLast());
-        } else if (!isNew && isSmaller()) {
-            requireRoom(own);
+        } else if (!isNew && buckets() == sizes.buckets() && sizes.maxConnections() < settings.maxFlows()) {
+            requireRoom(own); // the table is reused with a lower limit
         }
         Jiffies jiffies = clock(own.maps(), adopted);
         attachments.loadPrograms();
         boolean binds = Stream.concat(Stream.of(own), sources.stream())
                 .anyMatch(set -> set.maps().containsKey(MapShape.HELLOS));
         if (binds) {
-            objects.refusal(
-                    BpfObjects.HELLO); // creates the program's maps; a refusal affects only proxies with SNI routes
+            // Creates the program's maps. A refusal affects only proxies with SNI routes.
+            objects.refusal(BpfObjects.HELLO);
         }
         if (isNew) {
             sets.make(objects.maps());
             steps.after(Step.MADE);
         }
-        long began = now();
+        long since = now() - (long) OVERLAP_SECONDS * jiffies.hz();
         pauseExpiry(sources, jiffies);
-        copy(sources, isNew, jiffies, commands);
+        copy(sources, isNew, jiffies);
         if (binds) {
             DelayedBinding.start(objects); // with the secret that was copied
         }
@@ -144,39 +145,19 @@ public final class Takeover {
         objects.startExpiry();
         steps.after(Step.EXPIRY);
         pauseExpiry(sources, jiffies);
-        migrations.forEach(migration -> migration.complete(since(began, jiffies)));
+        migrations.forEach(migration -> migration.complete(since));
         migrations.forEach(migration -> migration.closeEnded(migrations, switched));
         pauseExpiry(sources, jiffies);
         sources.forEach(source -> RouteMarks.copy(source.maps(), objects));
         steps.after(Step.COMPLETED);
         sets.retireOthers();
         steps.after(Step.RETIRED);
-        resumeExpiry();
+        settings.resumeExpiry();
         sets.activate();
         steps.after(Step.ENFORCED);
         sets.tidy();
         steps.after(Step.TIDIED);
-        summarize(adopted);
         return jiffies;
-    }
-
-    String summary() {
-        return summary;
-    }
-
-    private static List<MapSets.Opened> sources(MapSets.Opened own, List<MapSets.Opened> others, boolean isNew) {
-        List<MapSets.Opened> sources = new ArrayList<>(others);
-        if (isNew && !own.maps().isEmpty()) {
-            sources.add(own);
-        }
-        return sources;
-    }
-
-    /** Whether the flow table is reused with a lower connection limit. */
-    private boolean isSmaller() {
-        try (SettingsTable table = new SettingsTable(settings())) {
-            return buckets() == sizes.buckets() && sizes.maxConnections() < table.maxFlows();
-        }
     }
 
     /** Fails before any change if there are more flows than the new connection limit allows. */
@@ -198,7 +179,7 @@ public final class Takeover {
      * Copies everything from the newest set. From older sets, copies only flows that are missing or have a later state
      * there.
      */
-    private void copy(List<MapSets.Opened> sources, boolean isNew, Jiffies jiffies, FlowCommands commands) {
+    private void copy(List<MapSets.Opened> sources, boolean isNew, Jiffies jiffies) {
         List<MapSets.Opened> flowsAlone = new ArrayList<>(sources);
         if (isNew && !sources.isEmpty()) {
             Migration whole = new Migration(flowsAlone.removeLast(), objects, commands);
@@ -223,10 +204,6 @@ public final class Takeover {
         return Counters.jiffies(objects.map(MapShape.EXPIRY));
     }
 
-    private static long since(long began, Jiffies jiffies) {
-        return began - (long) OVERLAP_SECONDS * jiffies.hz();
-    }
-
     /**
      * Pauses expiry again before each long step. Programs of another ABI may not support the pause; the flows that they end are
      * counted in their own maps.
@@ -234,7 +211,7 @@ public final class Takeover {
     private void pauseExpiry(List<MapSets.Opened> sources, Jiffies jiffies) {
         long now = now();
         if (!sources.isEmpty()) {
-            pauseExpiry(settings(), now, jiffies);
+            settings.pauseExpiry(now, jiffies);
         }
         sources.stream()
                 .filter(MapSets.Opened::isOwnAbi)
@@ -248,54 +225,47 @@ public final class Takeover {
         }
     }
 
-    private void resumeExpiry() {
-        try (SettingsTable table = new SettingsTable(settings())) {
-            table.resumeExpiry();
-        }
-    }
-
     /** Reads the programs' clock. The expiry timer provides it, so a new timer is started if none runs yet. */
     private Jiffies clock(Map<String, BpfMap> own, Set<String> adopted) {
         if (adopted.contains(MapShape.EXPIRY)) {
-            try (SettingsTable table = new SettingsTable(own.getOrDefault(MapShape.SETTINGS, settings()))) {
+            try (SettingsTable table =
+                    new SettingsTable(own.getOrDefault(MapShape.SETTINGS, objects.map(MapShape.SETTINGS)))) {
                 return table.jiffies();
             }
         }
-        try (SettingsTable table = new SettingsTable(settings())) {
-            // The timer needs the timeouts before it runs.
-            table.writeTimeouts(Settings.Timeouts.DEFAULT, Jiffies.FASTEST);
-            objects.startExpiry();
-            Jiffies found = Jiffies.at(Counters.jiffies(objects.map(MapShape.EXPIRY)), System.nanoTime());
-            table.writeTimeouts(Settings.Timeouts.DEFAULT, found);
-            return found;
-        }
+        // The timer needs the timeouts before it runs.
+        settings.writeTimeouts(Settings.Timeouts.DEFAULT, Jiffies.FASTEST);
+        objects.startExpiry();
+        Jiffies found = Jiffies.at(now(), System.nanoTime());
+        settings.writeTimeouts(Settings.Timeouts.DEFAULT, found);
+        return found;
     }
 
     /** Writes the settings and host tables that the programs need before their first packet. */
     private void begin(Jiffies jiffies) {
         attachments.read();
         new HostTables(objects::map).refresh(attachments.names(), attachments.withXdp());
-        try (SettingsTable table = new SettingsTable(settings())) {
-            table.begin(jiffies, sizes, buckets());
-            table.raiseGeneration(); // copied flows have outdated next hops
-        }
+        settings.begin(jiffies, sizes, buckets());
+        settings.raiseGeneration(); // copied flows have outdated next hops
     }
 
     private int buckets() {
         return objects.map(MapShape.FLOWS).info().maxEntries();
     }
 
-    private BpfMap settings() {
-        return objects.map(MapShape.SETTINGS);
-    }
-
-    private void summarize(Set<String> adopted) {
+    /** Describes the finished takeover for the log. */
+    String summary(Set<String> adopted) {
         String done = adopted.isEmpty() && migrations.isEmpty()
                 ? "made new maps"
                 : "adopted " + Plural.of(adopted.size(), "map");
         StringBuilder text = new StringBuilder(done);
         migrations.forEach(migration -> text.append("; ").append(migration.summary()));
-        summary =
-                text + "; the tables take " + MemoryEstimate.of(objects, sizes).text();
+        return text + "; the tables take " + MemoryEstimate.of(objects, sizes).text();
+    }
+
+    @Override
+    public void close() {
+        settings.close();
+        commands.close();
     }
 }
