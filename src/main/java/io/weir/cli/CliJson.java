@@ -43,7 +43,9 @@ public final class CliJson {
         return MAPPER.readTree(text);
     }
 
-    /** A string at the top of an object; empty if there is none, or if the text is not JSON. */
+    /**
+     * Returns a top-level string field without parsing the rest. Empty if the field is missing or the text is not JSON.
+     */
     public static Optional<String> peek(byte[] text, String field) {
         try (JsonParser parser = MAPPER.createParser(text)) {
             parser.nextToken();
@@ -56,7 +58,7 @@ public final class CliJson {
             }
             return Optional.empty();
         } catch (IOException foreign) {
-            return Optional.empty(); // who reads the whole text reports it
+            return Optional.empty(); // the caller reports the error when it parses the whole text
         }
     }
 }

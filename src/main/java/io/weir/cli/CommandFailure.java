@@ -10,7 +10,7 @@ public final class CommandFailure extends RuntimeException {
     private final int exitCode;
     private final transient List<String> problems;
 
-    /** @param exitCode of {@link ExitCode} */
+    /** @param exitCode one of {@link ExitCode} */
     public CommandFailure(int exitCode, String problem) {
         this(exitCode, List.of(problem));
     }

@@ -13,10 +13,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The services that the commands need from other packages. Every method throws {@link CommandFailure} if it fails. */
+/**
+ * The commands' access to this host, so that tests can replace it. Every method throws {@link CommandFailure} if it
+ * fails.
+ */
 public interface CommandServices {
 
-    /** Says that a node will be started, if the command line and the configuration are right. */
+    /** Begins to warm up for the start of a node, while the command line and the configuration are parsed. */
     default void expectStart() {}
 
     /** The value of an environment variable. */
@@ -38,7 +41,7 @@ public interface CommandServices {
                         Optional.ofNullable(console.readLine("%s", question)).orElse(""));
     }
 
-    /** As {@link #ask}, but also empty when the input has ended: a question that is repeated needs a way out. */
+    /** Like {@link #ask}, but also empty at the end of input, so that a loop that repeats a question ends. */
     default Optional<String> askUnlessEnded(String question) {
         return Optional.ofNullable(System.console())
                 .filter(Console::isTerminal)
@@ -48,17 +51,20 @@ public interface CommandServices {
     /** Reads and validates a configuration file. */
     Configuration load(Path file);
 
-    /** As {@link #load}, but a list of clients whose file is missing, invalid or empty keeps its previous content. */
+    /** Like {@link #load}, but a client list whose file is missing, invalid or empty keeps its previous content. */
     default Configuration loadForStart(Path file) {
         return load(file);
     }
 
-    /** As {@link #load}, but returns the configuration that the node would serve, which may be a stored revision. It is slower, because it also checks that the configuration fits into the data path. */
+    /**
+     * Like {@link #load}, but returns the configuration that the node would serve, which may be a stored revision. It
+     * is slower, because it also checks that the configuration fits into the data path.
+     */
     default Configuration check(Path file) {
         return load(file);
     }
 
-    /** The errors that {@link #check} finds in the text of a configuration, by their lines. Line 0 stands for the whole. */
+    /** The errors that {@link #check} finds in a configuration text, by line number. Line 0 means the whole text. */
     Map<Integer, String> errors(String text);
 
     /** Whether a node with these settings would start with a revision that is stored on this host. */
@@ -66,24 +72,33 @@ public interface CommandServices {
         return false;
     }
 
-    /** What the node of a file serves. With revisions, that is stored elsewhere. */
+    /**
+     * The configuration that the file's node serves: its stored revision if it uses revisions, otherwise the file's
+     * content.
+     */
     default Desired served(Desired own, Path file) {
         return own;
     }
 
-    /** Calls a node with the token of its invitation. Returns the cluster's keyring, a zero character, and a configuration file. */
+    /**
+     * Redeems an invitation token at a node. Returns the cluster's keyring and a configuration file, separated by a NUL
+     * character.
+     */
     String join(String node, String token);
 
-    /** Where the node of a configuration file is, although {@link #load} refuses the file. Empty if nothing is known. */
+    /** Finds the node that uses a configuration file, even if {@link #load} refuses the file. */
     Optional<NodeLocation> locateDespiteErrors(Path file);
 
-    /** If this host's service runs this file: what would stop its next start, one line each. */
+    /**
+     * The problems that would stop the next start of this host's service, one line each. Empty unless the service uses
+     * this file.
+     */
     List<String> stopsService(Path file, Desired desired);
 
-    /** The edits of a valid file that the running node would refuse in a reload, one line each. */
+    /** The changes in a valid file that the running node would refuse to reload, one line each. */
     List<String> refusedByReload(Path file);
 
-    /** What is missing on this host at present to run a configuration, one line each. */
+    /** The requirements of a configuration that this host does not meet now, one line each. */
     List<String> missingOnHost(Desired desired);
 
     /** The part of {@link #missingOnHost} that affects only some clients, or only a failover. */
@@ -101,16 +116,16 @@ public interface CommandServices {
     /** Starts a node: attaches the data path, or takes over an existing one. Returns once packets are forwarded. */
     RunningNode start(RunRequest request);
 
-    /** Access to the node and the data path under a pin path, without the admin API. */
+    /** Returns access to the node and the data path under a pin path, without the admin API. */
     PinnedNode pinned(Path pinPath);
 
     /** The network of this host. */
     Network network();
 
-    /** Writes a configuration file, and keeps what was there beside it. */
+    /** Writes a configuration file, and keeps a backup copy of the old one beside it. */
     void writeShared(Path file, String text);
 
-    /** Writes the record of what {@code weir setup} has changed. */
+    /** Writes the record of the changes that {@code weir setup} made. */
     void writeRecord(Path file, String text);
 
     /** Runs a command of this host, such as {@code systemctl}. Returns an error message; empty on success. */
@@ -119,6 +134,6 @@ public interface CommandServices {
     /** Writes a file that only root and the service may read. */
     void writeSecret(Path file, String text);
 
-    /** Looks at all that is between clients and backends on this host. */
+    /** Runs the checks of {@code weir doctor}. */
     List<Finding> examine(Path config);
 }

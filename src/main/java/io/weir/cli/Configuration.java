@@ -5,14 +5,13 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * A valid configuration file.
+ * A valid configuration file. Each list has one line for each entry.
  *
- * @param desired the configuration
- * @param refusals why {@code weir run} would refuse it, one line each; empty if it would run
- * @param warnings what has no effect, or probably another one than was meant, one line each
- * @param notes what is good to know of a configuration that needs no change, one line each
- * @param unusableFiles reads the keys and certificates that it names, and returns those that cannot work, one line each; files that
- *     cannot be read here are skipped
+ * @param refusals the reasons why {@code weir run} would refuse the file; empty if it would run
+ * @param warnings settings that have no effect, or probably an unintended one
+ * @param notes remarks that require no change
+ * @param unusableFiles reads the configured keys and certificates, and returns an error for each invalid one; files
+ *     that cannot be read here are skipped
  */
 public record Configuration(
         Desired desired,
@@ -27,7 +26,7 @@ public record Configuration(
         notes = List.copyOf(notes);
     }
 
-    /** @throws CommandFailure if keys or certificates that it names cannot work */
+    /** @throws CommandFailure if a configured key or certificate is invalid */
     public void requireUsableFiles() {
         List<String> unusable = unusableFiles.get();
         if (!unusable.isEmpty()) {

@@ -4,7 +4,7 @@ import java.io.PrintWriter;
 import java.util.HexFormat;
 import java.util.regex.Pattern;
 
-/** Replaces control characters in foreign text, so that it cannot send escape sequences to the terminal. */
+/** Replaces control characters in untrusted text, so that the text cannot send escape sequences to the terminal. */
 public final class ControlCharacters {
 
     private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");
@@ -14,7 +14,7 @@ public final class ControlCharacters {
     private ControlCharacters() {}
 
     public static String replaceAll(String text) {
-        for (int i = 0; i < text.length(); i++) { // the pattern is slow, and tables have millions of cells
+        for (int i = 0; i < text.length(); i++) { // avoids the slow regex, because tables can have millions of cells
             if (Character.isISOControl(text.charAt(i))) {
                 return CONTROL.matcher(text).replaceAll(REPLACEMENT);
             }
@@ -27,8 +27,8 @@ public final class ControlCharacters {
     }
 
     /**
-     * Writes control characters other than line feeds and tabs as Unicode escapes. In a string of EDN or JSON these mean the same, so
-     * printed configurations can be read back.
+     * Writes control characters other than line feeds and tabs as Unicode escapes. EDN and JSON strings accept these
+     * escapes, so a printed configuration can be read back.
      */
     public static String escape(String text) {
         StringBuilder escaped = new StringBuilder();
@@ -45,7 +45,7 @@ public final class ControlCharacters {
         return copied == 0 ? text : escaped.append(text, copied, text.length()).toString();
     }
 
-    /** A writer that applies {@link #escape} to all that is written. */
+    /** A writer that applies {@link #escape} to its output. */
     public static PrintWriter escaping(PrintWriter out) {
         return new PrintWriter(out, true) {
             @Override

@@ -36,7 +36,7 @@ public final class Failures {
         }
     }
 
-    /** systemd does not start the service again after {@link ExitCode#USAGE}, so a cause that can pass must not end with it. */
+    /** systemd does not restart the service after {@link ExitCode#USAGE}, so temporary causes get another exit code. */
     public static int exitCode(RefusedException refused) {
         return switch (refused.reason()) {
             case UNRESOLVED_NAME, UNKNOWN_INTERFACE, NOT_NOW, BUSY, CLOSED -> ExitCode.FAILED;

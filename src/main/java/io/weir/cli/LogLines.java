@@ -12,8 +12,9 @@ import java.time.format.DateTimeFormatter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An event as text, behind its time and level. For systemd's journal, which knows the time, the level's number in angle brackets
- * (sd-daemon(3)) stands before each line: one without it would be of another level.
+ * Formats a log event with its time and level. For the systemd journal, which adds the time itself, each line begins
+ * with the priority in angle brackets instead (sd-daemon(3)). A line without that prefix would get the default
+ * priority.
  */
 public final class LogLines extends LayoutBase<ILoggingEvent> {
 
@@ -39,7 +40,7 @@ public final class LogLines extends LayoutBase<ILoggingEvent> {
                 : String.format("%s %-5s ", TIME.format(event.getInstant()), event.getLevel()) + text;
     }
 
-    /** A problem that ends the program: with its priority, or as it is where that means nothing. */
+    /** Formats a fatal error: with the error priority for the journal, otherwise unchanged. */
     public static String ofProblem(String problem) {
         return JOURNAL ? withPriority(Level.ERROR, problem) : problem;
     }
@@ -58,7 +59,9 @@ public final class LogLines extends LayoutBase<ILoggingEvent> {
         };
     }
 
-    /** @param stream the device and inode of the journal's socket, as in {@code 8:10482} */
+    /**
+     * @param stream the value of JOURNAL_STREAM: the device and inode of the journal's socket, as in {@code 8:10482}
+     */
     static boolean isJournal(@Nullable String stream, Path descriptor) {
         if (stream == null) {
             return false;

@@ -14,8 +14,9 @@ import ch.qos.logback.core.util.Loader;
 import java.util.stream.Stream;
 
 /**
- * Sends the log to stderr, where a service's journal wants it. It is code because reading the same from a logback.xml takes a tenth of
- * a node's start. A program that uses Weir and configures Logback itself keeps its own.
+ * Configures Logback to write to stderr, which systemd connects to the journal. This is done in code because parsing a
+ * logback.xml would take a tenth of a node's start time. A program that embeds Weir keeps its own Logback
+ * configuration.
  */
 @ConfiguratorRank(ConfiguratorRank.CUSTOM_LOW_PRIORITY)
 public final class LogSetup extends ContextAwareBase implements Configurator {
@@ -23,7 +24,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     private static final String LEVEL = "weir.log.level";
     private static final String EXCEPTIONS = "weir.log.exceptions";
 
-    /** Asks for all of Weir's events, with stack traces. It must come before the first logger is made. */
+    /** Enables Weir's debug messages and stack traces. Call it before the first logger is created. */
     public static void beVerbose() {
         System.setProperty(LEVEL, "DEBUG");
         System.setProperty(EXCEPTIONS, "true");
@@ -38,16 +39,16 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         root.setLevel(Level.WARN);
         root.addAppender(stderr(context));
         context.getLogger("io.weir").setLevel(Level.toLevel(System.getProperty(LEVEL), Level.INFO));
-        // What it says when it cannot start is said by us, in one line.
+        // Weir reports a failed start of Javalin itself, in one line.
         context.getLogger("io.javalin.Javalin").setLevel(Level.OFF);
-        // Each request that is no good HTTP would be a line.
+        // Jetty would log a warning for each malformed HTTP request.
         context.getLogger("org.eclipse.jetty").setLevel(Level.ERROR);
-        // What befalls nodes is said by us, once; this would be several lines a second for each that is dead.
+        // Weir logs each membership change once. ScaleCube would log several lines a second for each dead node.
         context.getLogger("io.scalecube").setLevel(Level.OFF);
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
     }
 
-    /** Looks where Logback would. */
+    /** Whether a Logback configuration file exists in one of the standard places. */
     private boolean hasFile() {
         return System.getProperty(ClassicConstants.CONFIG_FILE_PROPERTY) != null
                 || Stream.of(ClassicConstants.TEST_AUTOCONFIG_FILE, ClassicConstants.AUTOCONFIG_FILE)

@@ -9,17 +9,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The status of a pinned data path, with the names of the admin API.
+ * The status of a pinned data path, with the field names of the admin API.
  *
- * @param interfaces where the data path is attached
- * @param elsewhere a message if it is attached in another network namespace, with the way to get there
- * @param listeners the addresses that it serves
- * @param sniRoutes by listener and name
- * @param hellos what TLS hellos led to; outcomes without connections are left out
- * @param targets the targets that it forwards to
- * @param verdicts packets that were not plainly forwarded; reasons without packets are left out
- * @param lostFlows always 0: expiry cannot lose a connection. Stays for programs that read it
- * @param obstacles settings of this host that stop traffic, and how to correct them
+ * @param interfaces the interfaces that the data path is attached to
+ * @param elsewhere if the data path is attached in another network namespace, a message that explains how to enter it
+ * @param hellos the outcomes of TLS hellos, without zero counts
+ * @param verdicts the counts of packets that were not simply forwarded, without zero counts
+ * @param lostFlows always 0; kept for programs that read the field
+ * @param obstacles host settings that stop traffic, and how to correct them
  */
 public record StatusView(
         List<InterfaceView> interfaces,
@@ -46,9 +43,9 @@ public record StatusView(
     public record InterfaceView(String name, String mode) {}
 
     /**
-     * @param address where it listens, as in {@code 192.0.2.80:80} or {@code eth0:80}
+     * @param address the listening address, as in {@code 192.0.2.80:80} or {@code eth0:80}
      * @param protocol {@code tcp} or {@code udp}
-     * @param targets share of new connections in percent, by target
+     * @param targets each target's share of new connections, in percent
      */
     public record ListenerView(String address, String protocol, SortedMap<String, Double> targets) {
         public ListenerView {
@@ -61,18 +58,15 @@ public record StatusView(
     }
 
     /**
-     * A target. Its counters start when it is configured, or configured again after its last connection has ended.
+     * A target. Its counters start at zero when it is added, and again if it is added back after its last connection
+     * has ended.
      *
-     * @param targetId as in {@code 10.0.0.1:8080}
-     * @param opened total number of connections
+     * @param targetId the address and port, as in {@code 10.0.0.1:8080}
+     * @param opened the total number of connections
      */
     public record TargetView(String targetId, long opened, VolumeView volume) {}
 
-    /**
-     * @param active open connections
-     * @param bytesToTarget forwarded to the target
-     * @param bytesToClient forwarded to clients
-     */
+    /** @param active the number of open connections */
     public record VolumeView(
             long active, long packetsToTarget, long bytesToTarget, long packetsToClient, long bytesToClient) {}
 
@@ -80,8 +74,8 @@ public record StatusView(
     public record VerdictView(String verdict, String reason, long packets) {}
 
     /**
-     * @param listeners addresses of its proxy, whose name the maps do not have
-     * @param targets share of new connections in percent, by target
+     * @param listeners the proxy's addresses, which identify it because the maps hold no names
+     * @param targets each target's share of new connections, in percent
      */
     public record SniRouteView(List<String> listeners, String sniHostname, SortedMap<String, Double> targets) {}
 

@@ -1,13 +1,12 @@
 /**
- * What all parts of the command line share: exit codes, one-line failures, JSON and the log. The commands do their work
- * through {@link io.weir.cli.CommandServices}, which the root package implements. The packages below use this one:
- *
+ * Shared parts of the command line: exit codes, one-line failures, JSON and logging. The commands reach this host
+ * through {@link io.weir.cli.CommandServices}. The subpackages are:
  * <ul>
- *   <li>{@code verbs}: the commands and their options
- *   <li>{@code client}: finding and calling a node
- *   <li>{@code render}: tables and pages
- *   <li>{@code setup}: the questions and files of {@code weir setup}
- *   <li>{@code demo}: the lab of {@code weir demo}
+ * <li>{@code commands}: the commands and their options
+ * <li>{@code client}: finding and calling a node
+ * <li>{@code local}: the implementation of {@code CommandServices}
+ * <li>{@code render}: tables and pages
+ * <li>{@code doctor}, {@code setup} and {@code demo}: the commands of these names
  * </ul>
  */
 package io.weir.cli;

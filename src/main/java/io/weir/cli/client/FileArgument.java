@@ -8,16 +8,16 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Parameters;
 
-/** The configuration file that is given as an argument, without an option. */
+/** The configuration file as a positional argument. */
 public final class FileArgument {
 
     @Parameters(index = "0", arity = "0..1", paramLabel = "FILE", description = "Configuration file, as with -c")
     private @Nullable Path file;
 
     /**
-     * Combines the argument with the option.
+     * Returns the file that either the argument or -c names.
      *
-     * @param option the file of -c
+     * @param option the value of -c
      * @throws CommandFailure if both are given and differ
      */
     public Optional<Path> or(@Nullable Path option) {

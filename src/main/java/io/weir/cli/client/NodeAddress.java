@@ -27,26 +27,26 @@ import javax.net.ssl.SSLContext;
 /**
  * The address of a node's admin API, with the credentials for it.
  *
- * @param url without a slash at the end
- * @param key for the requests; empty for none
- * @param trust which certificates to trust; empty for Java's default trust store
- * @param pinPath pin path of the node, if a configuration file names one
- * @param without why the node has no admin API; empty if it should have one
- * @param isNamed whether the caller named this node with a URL, so that no other source may be used instead
+ * @param url the base URL, without a trailing slash
+ * @param key the API key, if there is one
+ * @param trust the certificates to trust; empty for Java's default trust store
+ * @param pinPath the node's pin path, if a configuration file is known
+ * @param whyDisabled an error message if the configuration file disables the admin API
+ * @param isExplicit whether the user gave a URL, which rules out a fallback to the pinned data path
  */
 public record NodeAddress(
         URI url,
         Optional<String> key,
         Optional<SSLContext> trust,
         Optional<Path> pinPath,
-        Optional<String> without,
-        boolean isNamed) {
+        Optional<String> whyDisabled,
+        boolean isExplicit) {
 
     /**
-     * Determines the address from options, environment and configuration file.
+     * Determines the address from the options, the environment and the configuration file.
      *
-     * @param note gets a warning if the configuration file has errors
-     * @throws CommandFailure if another file cannot be used
+     * @param note receives a warning if the configuration file has errors
+     * @throws CommandFailure if the URL, the key or a certificate file is invalid
      */
     public static NodeAddress of(NodeOptions options, CommandServices services, Consumer<String> note) {
         Optional<Path> config = options.config(services);
@@ -73,16 +73,17 @@ public record NodeAddress(
     }
 
     /**
-     * The node goes on while its file has errors, and that is when operators need to reach it. Only the name of a file that is not
-     * there, and that no node runs, is an error: a mistyped one must not lead to another node.
+     * Finds the node of a configuration file. Errors in the file are only a warning, because the node keeps running and
+     * operators need to reach it then. A missing file that no node was started with is an error, so that a typo cannot
+     * select another node.
      */
     public static Optional<NodeLocation> locate(
-            Path file, boolean isNamed, CommandServices services, Consumer<String> note) {
+            Path file, boolean isExplicit, CommandServices services, Consumer<String> note) {
         try {
             return Optional.of(NodeLocation.of(services.load(file).desired().settings()));
         } catch (CommandFailure wrong) {
             Optional<NodeLocation> found = services.locateDespiteErrors(file);
-            if (found.isEmpty() && !isNamed && Files.notExists(file)) {
+            if (found.isEmpty() && !isExplicit && Files.notExists(file)) {
                 throw wrong;
             }
             int more = wrong.problems().size() - 1;
@@ -123,8 +124,8 @@ public record NodeAddress(
     }
 
     /**
-     * The key in the configuration file, or in the first key file that this user may read. The key with full access
-     * comes before the read-only one.
+     * The key from the configuration file, or from the first key file that this user can read. The full-access key is
+     * preferred to the read-only one.
      */
     private static Optional<String> key(AdminApi api) {
         return api.apiKey()
@@ -138,7 +139,7 @@ public record NodeAddress(
         String what = "the key file " + KeyFile.name(file);
         try {
             return key(Files.readAllBytes(file), what);
-        } catch (NoSuchFileException missing) { // no cause: it has the name
+        } catch (NoSuchFileException missing) { // not passed on as the cause, because the file name could be a key
             throw CommandFailure.usage(what + " cannot be read: it does not exist; name another one");
         } catch (IOException unreadable) {
             throw new CommandFailure(
@@ -149,9 +150,9 @@ public record NodeAddress(
     }
 
     /**
-     * The key in a text. Errors never quote it.
+     * Extracts the key from a text. Error messages never quote the text.
      *
-     * @param what where it is, for errors
+     * @param what the source of the text, for error messages
      */
     private static String key(byte[] text, String what) {
         String key = KeyFile.text(text);

@@ -36,8 +36,8 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocketFactory;
 
 /**
- * Calls the admin API of a node. Every method throws {@link CommandFailure} if the request fails. It does not use Java's
- * newer HTTP client, which would make each verb a third slower.
+ * Calls the admin API of a node. Every method throws {@link CommandFailure} if the request fails. It uses {@link
+ * HttpURLConnection}, because Java's newer HTTP client would make each command a third slower.
  */
 public final class NodeClient {
 
@@ -50,7 +50,7 @@ public final class NodeClient {
     private static final int PREFIX_BYTES = 256;
 
     private final NodeAddress address;
-    private final FrozenNodeDetector watchdog;
+    private final FrozenNodeDetector frozenNodes;
     private final Optional<SSLSocketFactory> tls;
 
     private record Response(int status, byte[] body) {}
@@ -60,9 +60,9 @@ public final class NodeClient {
         this(address, FrozenNodeDetector.DEFAULT);
     }
 
-    NodeClient(NodeAddress address, FrozenNodeDetector watchdog) {
-        this.watchdog = watchdog;
-        address.without().ifPresent(why -> {
+    NodeClient(NodeAddress address, FrozenNodeDetector frozenNodes) {
+        this.frozenNodes = frozenNodes;
+        address.whyDisabled().ifPresent(why -> {
             throw new CommandFailure(ExitCode.UNREACHABLE, why);
         });
         this.address = address;
@@ -73,17 +73,17 @@ public final class NodeClient {
         return address;
     }
 
-    /** @param path after {@code /api/v1/} */
+    /** @param path the part of the URL after {@code /api/v1/} */
     public JsonNode get(String path) {
         return call("GET", path, Optional.empty());
     }
 
-    /** Sends a GET without waiting, so that the node can work while the caller does. */
+    /** Sends a GET without waiting for the response, so that requests can overlap. */
     public Pending ask(String path) {
         return new Pending(API + path);
     }
 
-    /** A request that is under way. Its methods wait for the answer. */
+    /** A request in progress. Its methods wait for the response. */
     public final class Pending {
         private final CompletableFuture<byte[]> prefix = new CompletableFuture<>();
         private final CompletableFuture<Response> response;
@@ -99,7 +99,10 @@ public final class NodeClient {
             return NodeClient.this.answer(response());
         }
 
-        /** A top-level string field. If it lies in the first bytes of the answer, this does not wait for the rest. */
+        /**
+         * Returns a top-level string field. If the field is in the first bytes of the response, this does not wait for
+         * the rest.
+         */
         public Optional<String> peek(String field) {
             return CliJson.peek(prefix.join(), field)
                     .or(() -> CliJson.peek(response().body(), field));
@@ -128,7 +131,10 @@ public final class NodeClient {
         return call("POST", path, Optional.of(body));
     }
 
-    /** Returns empty if the node answers that this is done already. A full table has the same status, but another code. */
+    /**
+     * Returns empty if the node reports that the change was made already. The error code decides, because a full table
+     * has the same HTTP status.
+     */
     public Optional<JsonNode> postUnlessDone(String path, Map<String, ?> body) {
         return unless("not-now", send("POST", API + path, Optional.of(body)));
     }
@@ -152,13 +158,14 @@ public final class NodeClient {
     }
 
     /**
-     * Posts to a path that answers with server-sent events, and reads them until the reader or the node ends.
+     * Posts to a path that responds with server-sent events, and reads them until the reader stops or the node closes
+     * the stream.
      *
-     * @param reader gets the data of each, and returns whether to go on
-     * @return whether it was the reader that ended
+     * @param reader receives each event's data, and returns whether to continue
+     * @return true if the reader stopped, false if the stream ended
      */
     public boolean stream(String path, Predicate<JsonNode> reader) {
-        return watchdog.await(() -> readEvents(path, reader), this::probeTimesOut, () -> frozen(false));
+        return frozenNodes.await(() -> readEvents(path, reader), this::probeTimesOut, () -> frozen(false));
     }
 
     private boolean readEvents(String path, Predicate<JsonNode> reader) {
@@ -221,7 +228,7 @@ public final class NodeClient {
         }
         ReadyView ready = ViewReader.read(parsed(response), ReadyView.class);
         if (!ready.ready()) {
-            throw foreign("it does not say whether it is ready");
+            throw notWeir("it does not say whether it is ready");
         }
         return ready;
     }
@@ -230,9 +237,9 @@ public final class NodeClient {
         return send(method, path, body, _ -> {});
     }
 
-    /** @param prefix gets the first bytes of the answer while the others are still on their way */
+    /** @param prefix receives the first bytes of the response before the rest has arrived */
     private Response send(String method, String path, Optional<Map<String, ?>> body, Consumer<byte[]> prefix) {
-        return watchdog.await(
+        return frozenNodes.await(
                 () -> exchange(method, path, body, prefix), this::probeTimesOut, () -> frozen(!method.equals("GET")));
     }
 
@@ -309,8 +316,8 @@ public final class NodeClient {
                     Optional.ofNullable(System.getenv("SUDO_USER"))
                             .orElse(System.getProperty("user.name"))
                             .replaceAll("[^!-~]", "?"));
-            // Without a length, Java would send the request again if the connection breaks, although the node may have
-            // carried it out.
+            // Without a fixed length, Java resends the request if the connection breaks, although the node may have
+            // executed it.
             http.setFixedLengthStreamingMode(length);
             http.setRequestProperty("Content-Type", "application/json");
         }
@@ -327,13 +334,13 @@ public final class NodeClient {
             if (answer.isContainerNode()) {
                 return answer;
             }
-        } catch (IOException foreign) {
+        } catch (IOException notJson) {
             // reported below
         }
-        throw foreign("HTTP " + response.status() + " without JSON");
+        throw notWeir("HTTP " + response.status() + " without JSON");
     }
 
-    private CommandFailure foreign(String why) {
+    private CommandFailure notWeir(String why) {
         return new CommandFailure(
                 ExitCode.UNREACHABLE,
                 "what answers at " + address.url() + " is no weir (" + why + "): name the node with --url or -c");
@@ -360,7 +367,7 @@ public final class NodeClient {
     /** The details of a refusal, one line each. */
     private static List<String> details(String message, List<HttpError.Detail> details) {
         return details.size() < 2
-                ? List.of(message.replaceFirst("^\\?", "")) // A query parameter is an argument here.
+                ? List.of(message.replaceFirst("^\\?", "")) // the user typed an argument, not a query parameter
                 : details.stream()
                         .map(detail -> detail.path() + ": " + detail.message())
                         .toList();

@@ -77,7 +77,7 @@ public final class NodeOptions {
     /**
      * Uses the file argument as the node's configuration file.
      *
-     * @throws io.weir.cli.CommandFailure if -c names another one
+     * @throws io.weir.cli.CommandFailure if -c names a different file
      */
     void config(FileArgument argument) {
         config = argument.or(config).orElse(null);

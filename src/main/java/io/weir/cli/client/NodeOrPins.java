@@ -15,7 +15,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * The options of a command that can use either a node or a pinned data path of this host. It asks the node first,
+ * The options of a command that can use either a node or a pinned data path of this host. The node is tried first,
  * unless {@code --pin-path} is given.
  */
 public final class NodeOrPins {
@@ -29,13 +29,13 @@ public final class NodeOrPins {
             description = "Read the data path that is pinned there, and ask no node")
     private @Nullable Path pins;
 
-    /** Whether -c names a file to check, and not that of the node. */
+    /** Whether -c names a file to check, rather than the node's own file. */
     private boolean checksFile;
 
     /**
-     * Uses the file argument as the configuration file, which is checked.
+     * Uses the file argument as the configuration file to check.
      *
-     * @throws CommandFailure if -c names another one
+     * @throws CommandFailure if -c names a different file
      */
     public void config(FileArgument argument) {
         node.config(argument);
@@ -57,9 +57,11 @@ public final class NodeOrPins {
     }
 
     /**
+     * Reads from the node, or else from the pinned data path.
+     *
      * @param ofNode reads from the node
-     * @param ofPins reads from a pin path, if it is given or no node answers
-     * @param note gets the reason why the node was not used, and errors of its configuration file
+     * @param ofPins reads from a pin path; used if one is given or no node responds
+     * @param note receives the reason for a fallback, and errors in the configuration file
      */
     public <T> T read(
             CommandServices services, Function<NodeClient, T> ofNode, Function<Path, T> ofPins, Consumer<String> note) {
@@ -77,7 +79,7 @@ public final class NodeOrPins {
         try {
             return ofNode.apply(new NodeClient(address));
         } catch (CommandFailure failed) {
-            if (failed.exitCode() != ExitCode.UNREACHABLE || address.isNamed()) {
+            if (failed.exitCode() != ExitCode.UNREACHABLE || address.isExplicit()) {
                 throw failed;
             }
             return readPins(address.pinPath().orElse(Settings.DEFAULT.pinPath()), failed, ofPins, note);

@@ -29,7 +29,9 @@ public final class PinOptions {
             description = "Configuration file that says where (or WEIR_CONFIG)")
     private @Nullable Path config;
 
-    /** @throws CommandFailure if both options are given and differ, or the file tells no pin path */
+    /**
+     * @throws CommandFailure if both options are given and differ, or the pin path cannot be determined from the file
+     */
     public Path path(CommandServices services, Consumer<String> note) {
         if (path != null) {
             requireSame(path, Optional.ofNullable(config), services, note);
@@ -41,7 +43,7 @@ public final class PinOptions {
                 .orElse(Settings.DEFAULT.pinPath());
     }
 
-    /** @throws CommandFailure if the file has another pin path than the option */
+    /** @throws CommandFailure if the file's pin path differs from the option */
     static void requireSame(Path option, Optional<Path> file, CommandServices services, Consumer<String> note) {
         file.flatMap(config -> NodeAddress.locate(config, false, services, note))
                 .map(NodeLocation::pinPath)
@@ -52,7 +54,10 @@ public final class PinOptions {
                 });
     }
 
-    /** A file with errors counts only if it names a pin path. Its key may be the error, and the default another node's data path. */
+    /**
+     * A file with errors is used only if it sets a pin path. The error may be a misspelled {@code :pin-path}, and the
+     * default path may belong to another node.
+     */
     private static Path pinPath(Path config, CommandServices services, Consumer<String> note) {
         List<String> errors = new ArrayList<>();
         Path pins = NodeAddress.locate(config, false, services, errors::add)

@@ -72,7 +72,7 @@ final class TrustedCertificates {
                 refused);
     }
 
-    /** The meaning of a file exception, without the name of the file. */
+    /** Describes an exception in words, without the file name. */
     static String reason(Exception failed) {
         return switch (failed) {
             case NoSuchFileException _ -> "it does not exist";

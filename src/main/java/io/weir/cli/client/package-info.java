@@ -1,5 +1,5 @@
 /**
- * Finds the node or the pinned data path that a command is meant for, from options, the environment and the
- * configuration file, and calls the node's admin API. Knows no single command.
+ * Finds the node or the pinned data path for a command, from options, the environment and the configuration file, and
+ * calls the node's admin API. Does not depend on any command.
  */
 package io.weir.cli.client;

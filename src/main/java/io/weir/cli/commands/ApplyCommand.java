@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code weir apply}: makes a revision of a file. */
+/** {@code weir apply}: creates a revision from a file. */
 @Command(
         name = "apply",
         description = {

@@ -14,8 +14,8 @@ import picocli.CommandLine.Option;
 /** The options of {@code weir setup} for BGP. */
 final class BgpOptions {
 
-    /** One of those for private use (RFC 6996). */
-    private static final long USUAL_AS = 65_001;
+    /** A private AS number (RFC 6996). */
+    private static final long DEFAULT_AS = 65_001;
 
     private static final long LAST_AS = 0xffff_fffeL;
 
@@ -44,7 +44,7 @@ final class BgpOptions {
                 ? Optional.empty()
                 : Optional.of(new SetupRequest.Peering(
                         SetupQuestions.addresses("--bgp", routers),
-                        number("--as", as).orElse(USUAL_AS),
+                        number("--as", as).orElse(DEFAULT_AS),
                         number("--router-as", routerAs),
                         SetupQuestions.addresses("--peer", morePeers)));
     }

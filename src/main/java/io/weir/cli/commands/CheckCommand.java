@@ -58,7 +58,7 @@ final class CheckCommand extends PrintingCommand {
         boolean json = isJson();
         List<String> stoppers = services().stopsService(config, desired);
         if (!json) {
-            // The package does not upgrade a host that forwards to a file of which this line says "no proxy".
+            // If this line contains "no proxy", the package's postinst does not start the service on a host that forwards.
             boolean isJoined =
                     desired.settings().revisions() && desired.proxies().isEmpty();
             out().println(config + " is valid: "

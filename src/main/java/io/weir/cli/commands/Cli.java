@@ -53,7 +53,7 @@ public final class Cli {
         String[] arranged =
                 CommandFirst.arrange(arguments, commands.keySet(), () -> new CommandLine(new WeirCommand(services)));
         if (arranged.length > 0 && commands.containsKey(arranged[0])) {
-            commands.keySet().retainAll(Set.of(arranged[0])); // each one takes time to build
+            commands.keySet().retainAll(Set.of(arranged[0])); // building the other commands would slow the start
             if (arranged[0].equals("run")) {
                 services.expectStart();
             }
@@ -76,7 +76,7 @@ public final class Cli {
 
     /** The program's completion for bash. */
     public String bashCompletion() {
-        return AutoComplete.bash("weir", commandLine(false)).replaceFirst("^#!.*\n", ""); // it is read, not run
+        return AutoComplete.bash("weir", commandLine(false)).replaceFirst("^#!.*\n", ""); // the script is sourced, not executed
     }
 
     /** The commands by name, in the order of the help. */
@@ -122,8 +122,8 @@ public final class Cli {
         CommandLine line = new CommandLine(new WeirCommand(services));
         commands.forEach((name, command) -> line.addSubcommand(name, command.get()));
         line.registerConverter(Path.class, OptionValues::path);
-        line.registerConverter(Integer.class, OptionValues::whole);
-        line.registerConverter(int.class, OptionValues::whole);
+        line.registerConverter(Integer.class, OptionValues::integer);
+        line.registerConverter(int.class, OptionValues::integer);
         line.registerConverter(double.class, OptionValues::decimal);
         line.setUsageHelpWidth(Table.WIDTH);
         line.setOut(out);
@@ -137,7 +137,7 @@ public final class Cli {
         return line;
     }
 
-    /** picocli overlooks an unknown verb when help or the version is asked for. */
+    /** Rejects unknown commands, which picocli ignores together with --help or --version. */
     private static int execute(ParseResult parsed) {
         List<String> unknown = parsed.unmatched().stream()
                 .filter(word -> !CommandFirst.isBuiltIn(word))

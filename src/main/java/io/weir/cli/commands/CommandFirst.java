@@ -10,8 +10,8 @@ import picocli.CommandLine.MissingParameterException;
 import picocli.CommandLine.ParameterException;
 
 /**
- * Puts the verb in front of the options that stand before it, so that the verb itself reads or refuses each of them. picocli would
- * give them to {@code weir}, and the verb would never see them.
+ * Moves the command in front of any options that precede it, so that the command parses them. Otherwise picocli would
+ * assign them to {@code weir} itself, and the command would never see them.
  */
 final class CommandFirst {
 
@@ -21,26 +21,26 @@ final class CommandFirst {
     private CommandFirst() {}
 
     /**
-     * @param verbs all verbs
-     * @param weir makes the options that {@code weir} takes without a verb
+     * @param commands the names of all commands
+     * @param weir creates the parser for the options of {@code weir} itself
      */
-    static String[] arrange(String[] arguments, Set<String> verbs, Supplier<CommandLine> weir) {
+    static String[] arrange(String[] arguments, Set<String> commands, Supplier<CommandLine> weir) {
         List<String> words = List.of(arguments);
         for (int i = 0; i < words.size(); i++) {
             String word = words.get(i);
-            boolean isVerb = verbs.contains(word) || isBuiltIn(word);
+            boolean isCommand = commands.contains(word) || isBuiltIn(word);
             List<String> before = words.subList(0, i);
-            if (isVerb && !before.contains("--version") && !isValue(before, weir)) {
+            if (isCommand && !before.contains("--version") && !isValue(before, weir)) {
                 return of(word, before, words.subList(i + 1, words.size()));
             }
             if (!word.startsWith("-") && (i == 0 || !words.get(i - 1).startsWith("-"))) {
-                break; // neither a verb nor the value of an option
+                break; // neither a command nor the value of an option
             }
         }
         return arguments;
     }
 
-    /** The verbs that stand for an option. */
+    /** Whether the word is a command that stands for an option: {@code help} or {@code version}. */
     static boolean isBuiltIn(String word) {
         return word.equals(HELP) || word.equals(VERSION);
     }
@@ -55,18 +55,18 @@ final class CommandFirst {
             return false;
         } catch (MissingParameterException missing) {
             return true;
-        } catch (ParameterException ofTheVerb) {
+        } catch (ParameterException unknownOption) {
             return false;
         }
     }
 
-    private static String[] of(String verb, List<String> before, List<String> after) {
+    private static String[] of(String command, List<String> before, List<String> after) {
         List<String> rest = new ArrayList<>(before);
         rest.addAll(after);
-        Stream<String> arranged = switch (verb) {
+        Stream<String> arranged = switch (command) {
             case HELP -> Stream.concat(rest.stream(), Stream.of("--help"));
             case VERSION -> Stream.concat(Stream.of("--version"), rest.stream());
-            default -> Stream.concat(Stream.of(verb), rest.stream());
+            default -> Stream.concat(Stream.of(command), rest.stream());
         };
         return arranged.toArray(String[]::new);
     }

@@ -52,9 +52,9 @@ final class ConnectionOptions {
     }
 
     /**
-     * Selects flows of the pinned table.
+     * The filter for the pinned flow table.
      *
-     * @throws CommandFailure with a proxy, because that table does not know their names
+     * @throws CommandFailure if --proxy is given, because the table has no proxy names
      */
     Predicate<Flow> ofPinned() {
         if (proxy != null) {
@@ -74,7 +74,7 @@ final class ConnectionOptions {
         return flow -> option.isEmpty() || matches.test(option.get(), flow);
     }
 
-    /** Compares without the zone, because the flow table does not store it. */
+    /** Ignores the IPv6 zone, because the flow table does not store it. */
     private static boolean isAt(Flow.Peer peer, Endpoint endpoint) {
         return peer.address().equals(endpoint.address()) && (!endpoint.hasPort() || peer.port() == endpoint.port());
     }

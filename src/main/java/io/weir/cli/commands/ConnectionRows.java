@@ -14,9 +14,7 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/**
- * Connections as JSON rows, with the field names of the admin API. They come from a node or from the pinned flow table.
- */
+/** Lists connections a page at a time, from a node or from the pinned flow table. */
 final class ConnectionRows {
 
     /** The most connections that a node returns in one answer. */
@@ -25,16 +23,16 @@ final class ConnectionRows {
     private ConnectionRows() {}
 
     /**
-     * Prints the connections of a node, which makes the next page while one is parsed and printed.
+     * Prints the connections of a node. The next page is requested while the current one is parsed and printed.
      *
-     * @param query the criteria for the connections
+     * @param query the filter, as query parameters
      */
     static void print(NodeClient node, Map<String, Optional<String>> query, int limit, ConnectionPrinter printer) {
         Optional<NodeClient.Pending> coming = Optional.of(ask(node, query, Optional.empty(), limit));
         boolean wanted = true;
         while (wanted && coming.isPresent()) {
             NodeClient.Pending page = coming.get();
-            long left = limit - printer.printed() - PAGE_SIZE; // a page that has a next one is full
+            long left = limit - printer.printed() - PAGE_SIZE; // every page but the last is full
             coming = page.peek("next").filter(_ -> left > 0).map(next -> ask(node, query, Optional.of(next), left));
             wanted = printer.print(page.answer().path("connections"));
         }
@@ -51,7 +49,7 @@ final class ConnectionRows {
     /**
      * Prints the connections of a pinned flow table.
      *
-     * @param table visits its flows until the visitor returns false
+     * @param table passes each flow to a visitor, until the visitor returns false
      */
     static void print(
             Consumer<BiPredicate<Flow, Optional<TranslatedSource>>> table,

@@ -175,7 +175,7 @@ final class ConnectionsCommand extends PrintingCommand {
         return ExitCode.DONE;
     }
 
-    /** A list that breaks off fails for good: the pins would start it again, and repeat connections. */
+    /** Once rows are printed, an error is final: a fallback to the pinned table would print them again. */
     private static long print(ConnectionPrinter printer, Runnable list) {
         try {
             list.run();

@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code weir doctor}: looks at everything between clients and backends on this host. */
+/** {@code weir doctor}: diagnoses this host's network setup. */
 @Command(
         name = "doctor",
         description = {

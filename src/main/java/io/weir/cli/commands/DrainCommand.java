@@ -41,8 +41,8 @@ final class DrainCommand extends NodeCommand {
     /** The interval between two requests while waiting. The node counts connections at most ten times a second. */
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
-    /** How long a wait goes on without an answer. The drain outlives a restart of the node. */
-    private static final Duration RESTART = Duration.ofSeconds(60);
+    /** How long --wait keeps polling an unreachable node. A drain survives a restart of the node. */
+    private static final Duration RESTART_TIMEOUT = Duration.ofSeconds(60);
 
     @Parameters(
             paramLabel = "TARGET",
@@ -131,7 +131,7 @@ final class DrainCommand extends NodeCommand {
                 now = drains(node);
                 answered = System.nanoTime();
             } catch (CommandFailure failed) {
-                if (failed.exitCode() != ExitCode.UNREACHABLE || System.nanoTime() - answered > RESTART.toNanos()) {
+                if (failed.exitCode() != ExitCode.UNREACHABLE || System.nanoTime() - answered > RESTART_TIMEOUT.toNanos()) {
                     throw failed;
                 }
             }

@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 
-/** {@code weir edit}: makes a revision in an editor. */
+/** {@code weir edit}: creates a revision in a text editor. */
 @Command(
         name = "edit",
         description = {
@@ -44,7 +44,7 @@ final class EditCommand extends TextCommand {
         return ExitCode.DONE;
     }
 
-    /** The variable may have options, so a shell reads it. */
+    /** Runs the editor through a shell, because the variable may contain options. */
     private void edit(Path file) throws IOException {
         String editor = Stream.of("VISUAL", "EDITOR")
                 .flatMap(name -> services().nonBlank(name).stream())

@@ -14,7 +14,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code weir explain}: says what would happen to a connection. */
+/** {@code weir explain}: shows how a connection would be handled. */
 @Command(
         name = "explain",
         description = {

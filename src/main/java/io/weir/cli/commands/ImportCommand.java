@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code weir import}: prints another balancer's configuration as Weir's. */
+/** {@code weir import}: converts another load balancer's configuration. */
 @Command(
         name = "import",
         description = {

@@ -4,7 +4,7 @@ import io.weir.cli.commands.UsageProblem.WrongValue;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 
-/** Reads the values of options. Refuses what Java would read as something else than was meant. */
+/** Parses option values more strictly than Java does, so that none is misread. */
 final class OptionValues {
 
     private OptionValues() {}
@@ -21,7 +21,7 @@ final class OptionValues {
     }
 
     /** A leading zero is refused, because it can mean an octal number. */
-    static int whole(String text) {
+    static int integer(String text) {
         if (text.matches("-?(0|[1-9][0-9]{0,8})")) {
             return Integer.parseInt(text);
         }

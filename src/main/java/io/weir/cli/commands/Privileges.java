@@ -24,7 +24,7 @@ final class Privileges {
         CAP_PERFMON(38),
         CAP_BPF(39);
 
-        /** CAP_SYS_ADMIN includes these, which are newer. */
+        /** The newer capabilities that CAP_SYS_ADMIN implies. */
         private static final Set<Capability> INCLUDED = EnumSet.of(CAP_PERFMON, CAP_BPF);
 
         private final int bit;
@@ -41,13 +41,13 @@ final class Privileges {
     private Privileges() {}
 
     /**
-     * @param more capabilities that this command needs beside those of every command
-     * @throws CommandFailure naming the missing capabilities
+     * @param more the capabilities needed in addition to CAP_NET_ADMIN, CAP_BPF and CAP_PERFMON
+     * @throws CommandFailure if one is missing
      */
-    static void require(String verb, Capability... more) {
+    static void require(String command, Capability... more) {
         try {
             missing(Files.readAllLines(STATUS), more).ifPresent(problem -> {
-                throw new CommandFailure(ExitCode.UNSUPPORTED, verb + ": " + problem);
+                throw new CommandFailure(ExitCode.UNSUPPORTED, command + ": " + problem);
             });
         } catch (IOException e) {
             throw new CommandFailure(ExitCode.UNSUPPORTED, "cannot read " + STATUS + ": mount /proc", e);

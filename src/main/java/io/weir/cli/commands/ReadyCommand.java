@@ -5,7 +5,7 @@ import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import picocli.CommandLine.Command;
 
-/** {@code weir ready}: tells scripts and probes whether the node is ready. */
+/** {@code weir ready}: reports by its exit code whether the node is ready. */
 @Command(
         name = "ready",
         description = {

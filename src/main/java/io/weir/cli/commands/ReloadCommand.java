@@ -21,7 +21,7 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code weir reload}: tells a running node to reload its configuration file, and prints the result. */
+/** {@code weir reload}: makes a running node reload its configuration file, and prints the result. */
 @Command(
         name = "reload",
         description = {
@@ -37,7 +37,7 @@ final class ReloadCommand extends PrintingCommand {
     @Mixin
     private final NodeOrPins node = new NodeOrPins();
 
-    /** Whether the node has got the request, or has been looked for by its pins. */
+    /** Whether the node received the request or a signal was tried. There is no further attempt after either. */
     private boolean wasAsked;
 
     @Override
@@ -47,12 +47,13 @@ final class ReloadCommand extends PrintingCommand {
     }
 
     /**
-     * The key or certificate that the file names now may be missing, or not yet the node's. The node must still read the file,
-     * or it would neither take the new one nor report a failed reload.
+     * Reloads through the admin API, and falls back to SIGHUP. The edited file may name a key or certificate that is
+     * missing, or that the node does not use yet. The node must still reload, to pick up the new one or to report the
+     * failure.
      */
     private List<Change> reload() {
         try {
-            // No note: the reload is the same either way, and names the errors of the file itself.
+            // Warnings are dropped, because the reload reports the file's errors itself.
             return node.read(services(), this::ask, this::signal, _ -> {});
         } catch (CommandFailure failed) {
             boolean isNamed =
@@ -105,15 +106,18 @@ final class ReloadCommand extends PrintingCommand {
         return failed.exitCode() == ExitCode.UNREACHABLE || failed.exitCode() == ExitCode.UNSUPPORTED;
     }
 
-    /** Says so if the file of -c is not the one that the node has read, because -c does not make it read another one. */
+    /**
+     * Warns if the file of -c differs from what the node runs. The option only locates the node, which reloads its
+     * original file.
+     */
     private void compare(Path file, NodeClient client) {
         if (Files.exists(file) && !Files.isRegularFile(file)) {
-            return; // a pipe has been read already, for the node's address
+            return; // a pipe can be read only once, and was read for the node's address
         }
         Desired read = services().load(file).desired();
         boolean isOther = !read.settings().revisions()
                 && difference(client, read).stream()
-                        .anyMatch(change -> !change.path().equals("settings.stats-enabled")); // weir run --stats
+                        .anyMatch(change -> !change.path().equals("settings.stats-enabled")); // set by weir run --stats
         if (isOther) {
             note("this node does not run " + file + ": it has read the file again that it was started with");
         }

@@ -6,7 +6,7 @@ import io.weir.admin.routes.RevisionRoutes.RevisionResultView;
 import io.weir.cli.ExitCode;
 import io.weir.cli.render.ChangesPage;
 
-/** A command that makes a revision. */
+/** A command that creates a revision. */
 abstract class RevisingCommand extends NodeCommand {
 
     /** Prints the changes and their effects, and then the result. */

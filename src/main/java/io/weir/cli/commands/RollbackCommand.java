@@ -9,7 +9,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code weir rollback}: brings an earlier revision back. */
+/** {@code weir rollback}: restores an earlier revision. */
 @Command(
         name = "rollback",
         description = {"Bring the text of an earlier revision back on all nodes, as a new revision."})

@@ -62,13 +62,13 @@ final class RunOptions {
     /**
      * Uses the file argument as the configuration file.
      *
-     * @throws CommandFailure if -c names another one
+     * @throws CommandFailure if -c names a different file
      */
     void config(FileArgument argument) {
         config = argument.or(config).orElse(null);
     }
 
-    /** Whether there is something to run: options for it, or the default file. */
+    /** Whether the options describe a configuration, or the default file exists. */
     boolean hasConfiguration() {
         return !interfaces.isEmpty()
                 || config != null
@@ -80,7 +80,7 @@ final class RunOptions {
     /**
      * Builds the request.
      *
-     * @throws CommandFailure if the options or the file are invalid, or no node may run them
+     * @throws CommandFailure if the options or the file are invalid, or the configuration cannot be run
      */
     RunRequest request(CommandServices services) {
         Optional<Path> file =
@@ -113,7 +113,7 @@ final class RunOptions {
         return new Configuration(desired, List.of(), List.of(), List.of(), List::of);
     }
 
-    /** The file that the command line names, else that of the environment, else the default. */
+    /** The configuration file from the command line, from WEIR_CONFIG, or the default, in that order. */
     static Path config(Optional<Path> given, CommandServices services) {
         return given.or(() -> services.nonBlank("WEIR_CONFIG").map(Path::of)).orElse(DEFAULT_CONFIG);
     }

@@ -24,7 +24,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code weir setup}: writes the files of a load balancer, or of one of a pair. */
+/** {@code weir setup}: writes the configuration files of this host. */
 @Command(
         name = "setup",
         description = {
@@ -271,7 +271,10 @@ final class SetupCommand extends Subcommand {
                                         + " priority, state and the unicast addresses.")));
     }
 
-    /** Empty for a third node beside a pair, because the priorities and unicast peers of keepalived are written for two. */
+    /**
+     * Repeats the setup with the options of the inviting node. Empty for a third node beside a pair, because
+     * keepalived's priorities and unicast peers are generated for two.
+     */
     private Optional<Setup> setupBy(List<String> options) {
         SetupCommand first = new SetupCommand();
         new picocli.CommandLine(first).setExpandAtFiles(false).parseArgs(options.toArray(String[]::new));

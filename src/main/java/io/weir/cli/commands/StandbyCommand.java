@@ -7,7 +7,7 @@ import io.weir.cli.client.NodeClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code weir standby}: takes a node out, and back in. */
+/** {@code weir standby}: takes a node out of service, or returns it. */
 @Command(
         name = "standby",
         description = {

@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code weir target}: changes one target. */
+/** {@code weir target}: adds, removes or reweights one target. */
 @Command(
         name = "target",
         description = {
@@ -81,7 +81,10 @@ final class TargetCommand extends RevisingCommand {
         });
     }
 
-    /** {@code weir drain} takes a host for all its ports, so a caller who leaves the port out must not conclude that the host is removed. */
+    /**
+     * Fails if the proxy has this host with a port. {@code weir drain} accepts a host without a port, so a user may
+     * omit it here too, and must not conclude that the host was removed.
+     */
     private void requirePort(NodeClient node) {
         String host = TargetName.of(target).map(TargetName::text).orElse(target);
         for (Views.TargetView present : ViewReader.read(

@@ -19,10 +19,16 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** A command that makes a revision of a whole text: it has all nodes check it, says what it does, and asks. */
+/**
+ * A command that creates a revision from a whole text. It validates the text on all nodes, shows the changes, and asks
+ * for confirmation.
+ */
 abstract class TextCommand extends RevisingCommand {
 
-    /** The last line of a text from a node, so that a change is refused if another one has come between. */
+    /**
+     * Begins the last line of a downloaded text. That line names the parent revision, so that concurrent changes are
+     * detected.
+     */
     private static final String MARK = ";; made from weir revision ";
 
     private static final Pattern MARKED = Pattern.compile("^\\h*" + MARK + "(\\S+)\\h*(\\R|\\z)", Pattern.MULTILINE);
@@ -44,8 +50,8 @@ abstract class TextCommand extends RevisingCommand {
     private @Nullable Integer confirm;
 
     /**
-     * The revision's text with its lists of clients, which a backup needs and an editor does not. Control characters between tokens become
-     * spaces, because their escapes in the output would not be valid EDN there.
+     * The revision's text with its client lists, for a backup. Control characters between tokens become spaces, because
+     * the output would escape them, and an escape is valid EDN only inside a string.
      */
     static String markedWithLists(RevisionTextView revision) {
         return CONTROL_AS_BLANK
@@ -58,12 +64,12 @@ abstract class TextCommand extends RevisingCommand {
         return text + (text.endsWith("\n") ? "" : "\n") + lists + MARK + revision.id() + "\n";
     }
 
-    /** Whether the text replaces all revisions that came after the one it was made from. */
+    /** Whether the text is applied even if newer revisions than its parent exist. */
     boolean isRestore() {
         return false;
     }
 
-    /** @return whether nothing is left to apply */
+    /** @return true if the text was applied or changes nothing */
     final boolean apply(NodeClient node, Path file, String name) {
         String text = Failures.ofConfig(() -> ConfigFile.revisionText(file));
         refuseIf(

@@ -69,7 +69,7 @@ final class TokenOptions {
             if (next < 0 || (next == '\n' && TOKEN.matcher(text).find())) {
                 break;
             }
-            if (next != 0) { // without its zeros, a token in UTF-16 reads as ASCII
+            if (next != 0) { // dropping NUL bytes turns a UTF-16 token into ASCII
                 text.append((char) next);
             }
         }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code weir top}: shows the present traffic of targets. */
+/** {@code weir top}: shows the current traffic of targets. */
 @Command(
         name = "top",
         description = {
@@ -125,7 +125,7 @@ final class TopCommand extends NodeCommand {
                     frame = TopFrame.between(before, now);
                     before = now;
                     trouble = "";
-                } catch (CommandFailure failed) { // a node that is restarted is back in a moment
+                } catch (CommandFailure failed) { // the node may only be restarting
                     trouble = String.valueOf(failed.getMessage());
                 }
             }

@@ -61,7 +61,7 @@ final class TraceCommand extends NodeCommand {
     private @Nullable Path pcap;
 
     @Option(names = "-n", paramLabel = "N", description = "End after so many packets")
-    private int most = Integer.MAX_VALUE;
+    private int maxPackets = Integer.MAX_VALUE;
 
     private int seen;
     private long omitted = -1;
@@ -69,7 +69,7 @@ final class TraceCommand extends NodeCommand {
 
     @Override
     void validateOptions() {
-        refuseIf(most < 1, "-n is 1 or more, not " + most);
+        refuseIf(maxPackets < 1, "-n is 1 or more, not " + maxPackets);
     }
 
     @Override
@@ -85,7 +85,7 @@ final class TraceCommand extends NodeCommand {
                         "target",
                         Optional.ofNullable(target)));
         try {
-            if (!node.stream(path, this::take)) {
+            if (!node.stream(path, this::handle)) {
                 throw new CommandFailure(
                         ExitCode.UNREACHABLE,
                         "the node has ended the trace: it stops, its keys have changed, the proxy was removed, or this reader has stalled; start it again");
@@ -96,10 +96,10 @@ final class TraceCommand extends NodeCommand {
         return ExitCode.DONE;
     }
 
-    /** Returns whether to go on. */
-    private boolean take(JsonNode event) {
+    /** Handles one event, and returns whether to continue. */
+    private boolean handle(JsonNode event) {
         try {
-            // Not before the node has accepted, or a refused trace would empty the file of the one that runs.
+            // Open the pcap file only after the node accepts, or we would truncate the file of a running trace.
             if (pcap != null && file.isEmpty()) {
                 file = Optional.of(new PcapFile(isPiped() ? Path.of("/dev/stdout") : pcap));
             }
@@ -145,7 +145,7 @@ final class TraceCommand extends NodeCommand {
         if (!isPiped()) {
             out().println(isJson() ? CliJson.line(event) : ControlCharacters.replaceAll(line(packet, verdict)));
         }
-        return ++seen < most && !out().checkError();
+        return ++seen < maxPackets && !out().checkError();
     }
 
     private static String line(PacketView packet, String verdict) {

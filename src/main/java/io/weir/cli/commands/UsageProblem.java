@@ -11,12 +11,12 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.TypeConversionException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** Says in one line what is wrong with a command line, and what to type instead. */
+/** Describes a command-line error in one line, with a suggestion. */
 final class UsageProblem {
 
     private UsageProblem() {}
 
-    /** A value that cannot be used. Its message says why, and what to write. */
+    /** An invalid option value. The message gives the reason and a valid example. */
     static final class WrongValue extends TypeConversionException {
 
         private static final long serialVersionUID = 1L;
@@ -26,7 +26,10 @@ final class UsageProblem {
         }
     }
 
-    /** @param further what else is wrong with the command line. An unknown option matters more than a missing argument. */
+    /**
+     * @param further the command line's other errors; an unknown option among them is reported instead of a missing
+     *     argument
+     */
     static String of(ParameterException exception, Stream<Exception> further) {
         return switch (exception) {
             case UnmatchedArgumentException unmatched
@@ -49,55 +52,55 @@ final class UsageProblem {
                 : Cli.firstLine(exception) + ": see '" + name(exception.getCommandLine()) + " --help'";
     }
 
-    private static String name(CommandLine verb) {
-        return verb.getCommandSpec().qualifiedName();
+    private static String name(CommandLine command) {
+        return command.getCommandSpec().qualifiedName();
     }
 
     private static String unknown(UnmatchedArgumentException exception) {
-        CommandLine verb = exception.getCommandLine();
+        CommandLine command = exception.getCommandLine();
         String word = exception.getUnmatched().getFirst();
         if (word.startsWith("-")) {
-            return unknownOption(word.replaceFirst("=.*", ""), exception.getSuggestions(), verb);
+            return unknownOption(word.replaceFirst("=.*", ""), exception.getSuggestions(), command);
         }
-        return verb.getParent() == null
-                ? unknownVerb(word, exception.getSuggestions())
-                : tooMuch(word, verb.getCommandSpec());
+        return command.getParent() == null
+                ? unknownCommand(word, exception.getSuggestions())
+                : surplusArgument(word, command.getCommandSpec());
     }
 
-    /** @param option without its value, which can be a secret */
-    private static String unknownOption(String option, List<String> near, CommandLine verb) {
+    /** @param option the option's name without its value, which could be a secret */
+    private static String unknownOption(String option, List<String> near, CommandLine command) {
         return "unknown option '" + option + "': "
                 + (near.isEmpty() ? "" : "did you mean '" + near.getFirst() + "'? ")
-                + "see '" + name(verb) + " --help'";
+                + "see '" + name(command) + " --help'";
     }
 
-    private static String unknownVerb(String word, List<String> near) {
+    private static String unknownCommand(String word, List<String> near) {
         if (isFile(word)) {
-            return "unknown verb '" + word + "': a configuration is run with 'weir run " + word
+            return "unknown command '" + word + "': a configuration is run with 'weir run " + word
                     + "', and checked with 'weir check " + word + "'";
         }
-        return "unknown verb '" + word + "': "
+        return "unknown command '" + word + "': "
                 + (near.isEmpty() ? "see 'weir --help'" : "did you mean '" + near.getFirst() + "'?");
     }
 
-    /** An argument more than the verb takes. */
-    private static String tooMuch(String word, CommandSpec verb) {
-        String name = verb.qualifiedName();
-        List<PositionalParamSpec> taken = verb.positionalParameters();
+    /** The message for a surplus argument. */
+    private static String surplusArgument(String word, CommandSpec command) {
+        String name = command.qualifiedName();
+        List<PositionalParamSpec> taken = command.positionalParameters();
         String first = taken.isEmpty() ? "" : String.valueOf(taken.getFirst().<Object>getValue());
         if (!taken.isEmpty() && taken.getFirst().paramLabel().equals("FILE")) {
             return "one configuration at a time: '" + name + " " + first + "', then '" + name + " " + word + "'";
         }
         if (!taken.isEmpty()
-                && verb.findOption("--proxy") != null
+                && command.findOption("--proxy") != null
                 && NodeCommand.isTarget(first) != NodeCommand.isTarget(word)) {
             return "the proxy is an option: '" + name + " " + (NodeCommand.isTarget(first) ? first : word) + " --proxy "
                     + (NodeCommand.isTarget(first) ? word : first) + "'";
         }
-        if (verb.name().equals("reload") && isFile(word)) {
+        if (command.name().equals("reload") && isFile(word)) {
             return "'weir reload' takes no '" + word + "': it reads the file again that weir was started with";
         }
-        boolean takesFile = verb.findOption("-c") != null;
+        boolean takesFile = command.findOption("-c") != null;
         return "'" + name + "' takes no '" + word + "': "
                 + (takesFile && isFile(word) ? "name a configuration with -c " + word : "see '" + name + " --help'");
     }

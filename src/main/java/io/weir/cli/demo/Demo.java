@@ -43,7 +43,7 @@ public final class Demo implements AutoCloseable {
     private final DemoLock lock = DemoLock.acquire(LOCK);
     private final Path config;
 
-    /** Prepares the demo. Removes the rest of a demo that was killed. Fails if another one runs. */
+    /** Prepares the demo. Fails if another demo is running. */
     public Demo(PrintStream out) {
         this.out = out;
         try {
@@ -209,7 +209,7 @@ public final class Demo implements AutoCloseable {
                 String.valueOf(BYTES_PER_SECOND));
     }
 
-    /** The progress that a download prints. 0 for any other line, which then is the reason why it ended. */
+    /** Parses a download's progress line. Returns 0 for any other line, such as an error message. */
     private static int percent(String line) {
         return line.matches("[0-9]{1,3}") ? Integer.parseInt(line) : 0;
     }
@@ -239,8 +239,8 @@ public final class Demo implements AutoCloseable {
     }
 
     /**
-     * Handles Ctrl-C. It interrupts the thread that runs the demo, and waits until that thread has removed everything.
-     * So nothing is created after the removal.
+     * Handles Ctrl-C: interrupts the thread that runs the demo, and waits until that thread has cleaned up. Cleaning up
+     * in that thread ensures that nothing is created afterwards.
      */
     private void interrupt(Thread player) {
         if (removed.getCount() > 0) {
@@ -281,7 +281,7 @@ public final class Demo implements AutoCloseable {
                 .finish();
     }
 
-    /** Removes pins that are left although their namespace was removed. */
+    /** Removes leftover pins whose network namespace no longer exists. */
     private static void removePins() {
         if (!Files.exists(PINS)) {
             return;

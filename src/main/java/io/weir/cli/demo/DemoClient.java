@@ -92,7 +92,7 @@ public final class DemoClient {
         printCounts(repeat(connections, this::request));
     }
 
-    /** The same with UDP datagrams, each from its own socket. */
+    /** Sends this many UDP datagrams, each from its own socket, and prints how many each server answered. */
     void udp(int datagrams) throws IOException, InterruptedException {
         printCounts(repeat(datagrams, this::datagram));
     }

@@ -27,7 +27,7 @@ final class DemoLock implements AutoCloseable {
                 return new DemoLock(lock.get());
             }
         } catch (OverlappingFileLockException here) {
-            // by another demo of this process
+            // held by another demo in this process
         } catch (IOException e) {
             throw new DemoFailure("cannot lock out other demos: " + e.getMessage(), e);
         }

@@ -5,9 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * The network namespaces of the demo. All hosts have one interface, and hang on one switch. Nobody has a router.
- */
+/** The network namespaces of the demo. Each host has one interface on a common bridge. There is no router. */
 final class DemoNetwork {
 
     static final String CLIENT = "weir-demo-client";

@@ -19,7 +19,7 @@ import java.util.function.Predicate;
 final class DemoProcess implements AutoCloseable {
 
     private static final String END = "\u0000end";
-    /** Only a process that hangs takes this long, also on a busy machine. */
+    /** A generous timeout: even on a busy machine, only a hung process reaches it. */
     private static final int DEADLINE_SECONDS = 120;
 
     private final String what;

@@ -106,7 +106,7 @@ public final class DemoServer implements Callable<Integer> {
 
     private static void pace(long start, Duration due) {
         try {
-            Thread.sleep(due.minusNanos(System.nanoTime() - start)); // returns at once when it is due
+            Thread.sleep(due.minusNanos(System.nanoTime() - start)); // a negative duration returns at once
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

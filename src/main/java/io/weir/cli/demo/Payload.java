@@ -37,7 +37,7 @@ final class Payload {
     static MessageDigest digest() {
         try {
             return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException impossible) { // every Java has it
+        } catch (NoSuchAlgorithmException impossible) { // every Java platform must support SHA-256
             throw new AssertionError(impossible);
         }
     }

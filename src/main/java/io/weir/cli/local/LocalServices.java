@@ -58,7 +58,7 @@ public final class LocalServices implements CommandServices {
     private final WarmUp warmUp = new WarmUp();
     private final Map<Desired, TrialLoad> trials = new IdentityHashMap<>();
 
-    /** A warning for each list of clients whose file was unusable at startup. */
+    /** A warning for each client list whose file was unusable at startup. */
     private List<String> listWarnings = List.of();
 
     @Override
@@ -112,7 +112,10 @@ public final class LocalServices implements CommandServices {
         }
     }
 
-    /** As {@link #check}, but a shortage of room is only a refusal, so that the doctor goes on. */
+    /**
+     * Like {@link #check}, but returns a lack of room in the data path as a refusal, so that the doctor's other checks
+     * still run.
+     */
     Configuration loadForDoctor(Path file) {
         Configuration read = Failures.ofConfig(() -> NextStart.of(load(file), file));
         return TrialPlan.shortage(read.desired())
@@ -151,7 +154,10 @@ public final class LocalServices implements CommandServices {
                 () -> new String(Invitations.fetch(PeerAddress.of(seed), token), StandardCharsets.UTF_8));
     }
 
-    /** A start reports other refusals first. They name the line of an SNI route too many. */
+    /**
+     * Adds the lack of room as a refusal, unless there are others. A start reports those first, and they give the line
+     * of a surplus SNI route.
+     */
     private static Configuration refusedFor(String shortage, Configuration read) {
         return read.refusals().isEmpty()
                 ? new Configuration(
@@ -237,7 +243,7 @@ public final class LocalServices implements CommandServices {
             if (desired.settings().control().adminApi().enabled()) {
                 AdminServer.requireFiles(desired.settings().control().adminApi());
             }
-            // One processor is idle while the kernel clears the memory of the tables.
+            // Load the server's classes on the processor that is idle while the kernel zeroes the maps.
             CompletableFuture<Void> classes =
                     desired.settings().control().adminApi().enabled()
                             ? CompletableFuture.runAsync(
@@ -245,7 +251,7 @@ public final class LocalServices implements CommandServices {
                                     Thread.ofPlatform().name("weir-warm-up").daemon()::start)
                             : CompletableFuture.completedFuture(null);
             Node node = started(request);
-            classes.exceptionally(_ -> null).join(); // the server's own start reports what fails
+            classes.exceptionally(_ -> null).join(); // starting the server reports any failure
             if (!listWarnings.isEmpty()) {
                 node.reloads().failed(ReloadCounts.Result.REFUSED, listWarnings);
             }
@@ -255,7 +261,7 @@ public final class LocalServices implements CommandServices {
         }));
     }
 
-    /** Names the lines of host names that have no address. */
+    /** Starts the node. If host names do not resolve, the error gives their lines in the file. */
     private static Node started(RunRequest request) {
         try {
             return Node.start(request.desired(), request.file());

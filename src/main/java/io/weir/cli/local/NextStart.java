@@ -24,7 +24,7 @@ final class NextStart {
     /**
      * @param own the content of the node's configuration file
      * @throws ConfigException if the stored revision cannot run
-     * @throws CommandFailure if the stored revision is lost
+     * @throws CommandFailure if the stored revision is missing or damaged
      */
     static Configuration of(Configuration own, Path file) {
         Desired desired = own.desired();

@@ -13,14 +13,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Writes what a package has beside the program and what the program itself knows: manual pages, shell completion, and the
- * explanation of each key for its configuration file. The build of the package runs it.
+ * Generates the package's manual pages, its shell completion, and the key reference in its configuration file. The
+ * package build runs it.
  */
 public final class PackageFiles {
 
     private PackageFiles() {}
 
-    /** @param arguments the directory, and the configuration file that is to be explained */
+    /** @param arguments the output directory, and the configuration file to append the key reference to */
     public static void main(String[] arguments) throws IOException {
         Path directory = Files.createDirectories(Path.of(arguments[0]));
         PrintWriter nowhere = new PrintWriter(Writer.nullWriter());
@@ -53,7 +53,7 @@ public final class PackageFiles {
                 .toString();
     }
 
-    /** A comment with a line for each key. */
+    /** The key reference: an EDN comment with a line for each key. */
     static String explanation() {
         StringBuilder text = new StringBuilder();
         KeyTable.all().forEach((heading, rows) -> {

@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Describes where a configuration listens, and warns of listeners that take more on this host than was meant. */
+/** Describes where a configuration listens, and warns of listeners that may capture unintended traffic. */
 public final class ConfigurationSummary {
 
     private static final List<Path> FORWARDING =
@@ -46,8 +46,7 @@ public final class ConfigurationSummary {
     }
 
     /**
-     * Warns of listeners without an address on a host that forwards packets. They also take traffic that the host only
-     * routes.
+     * Warns of listeners without an address on a host that forwards packets, because they also capture routed traffic.
      */
     public static List<String> warnings(Desired desired) {
         return forwardsPackets()
@@ -78,7 +77,7 @@ public final class ConfigurationSummary {
                     return true;
                 }
             } catch (IOException absent) {
-                // a kernel without this family forwards nothing of it
+                // the kernel does not support this address family
             }
         }
         return false;

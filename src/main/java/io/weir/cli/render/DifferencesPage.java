@@ -10,7 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Where a node's configuration differs from those of its peers and from its file. */
+/** Shows how a node's configuration differs from those of its peers and from its own file. */
 public record DifferencesPage(DifferencesView view) {
 
     /** One line for each peer or file that differs. */

@@ -14,11 +14,11 @@ import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** The manual pages of the program and of each verb: what {@code --help} says, in the format of man(7). */
+/** Generates the manual pages of the program and of each command from their help texts, in the format of man(7). */
 public final class ManualPages {
 
     private static final String FILES = """
-        /etc/weir/weir.edn  The configuration, see weir.edn(5). The service runs it, and it is the default of -c for every verb but run.
+        /etc/weir/weir.edn  The configuration, see weir.edn(5). The service runs it, and it is the default of -c for every command but run.
         /etc/weir/api-key  The key of the admin API, which the package enables on 127.0.0.1:8081. Root and the group weir can read it.
         /etc/weir/keyring  The keys of the cluster, the same on all nodes.
         /var/lib/weir  The node's id, drains, forced health, revisions and the DNS cache.
@@ -39,17 +39,17 @@ public final class ManualPages {
     public Map<String, String> pages() {
         Map<String, String> pages = new TreeMap<>();
         pages.put("weir", page("weir", program));
-        verbs().forEach(verb -> pages.put(name(verb), page(name(verb), verb)));
+        commands().forEach(subcommand -> pages.put(name(subcommand), page(name(subcommand), subcommand)));
         return pages;
     }
 
-    private Stream<CommandLine> verbs() {
+    private Stream<CommandLine> commands() {
         return program.getSubcommands().values().stream()
-                .filter(verb -> !verb.getCommandSpec().usageMessage().hidden());
+                .filter(subcommand -> !subcommand.getCommandSpec().usageMessage().hidden());
     }
 
-    private static String name(CommandLine verb) {
-        return "weir-" + verb.getCommandName();
+    private static String name(CommandLine subcommand) {
+        return "weir-" + subcommand.getCommandName();
     }
 
     private String page(String name, CommandLine command) {
@@ -71,8 +71,8 @@ public final class ManualPages {
         section(page, "ARGUMENTS", spec.positionalParameters().stream(), ArgSpec::paramLabel);
         if (command == program) {
             page.append(".SH COMMANDS\n");
-            verbs().forEach(verb ->
-                    item(page, "\\fB" + text(verb.getCommandName()) + "\\fR", summary(verb.getCommandSpec())));
+            commands().forEach(subcommand ->
+                    item(page, "\\fB" + text(subcommand.getCommandName()) + "\\fR", summary(subcommand.getCommandSpec())));
         }
         if (spec.usageMessage().footer().length > 0) {
             page.append(".SH NOTES\n").append(paragraphs(spec.usageMessage().footer()));
@@ -92,7 +92,7 @@ public final class ManualPages {
     private String seeAlso(CommandLine command) {
         return command == program
                 ? ".BR weir.edn (5),\n"
-                        + verbs().map(verb -> ".BR " + text(name(verb)) + " (8)")
+                        + commands().map(subcommand -> ".BR " + text(name(subcommand)) + " (8)")
                                 .collect(Collectors.joining(",\n"))
                 : ".BR weir (8)";
     }
@@ -128,7 +128,7 @@ public final class ManualPages {
                 .strip();
     }
 
-    /** Paragraphs, which have an empty line between them. Lines that are indented, as those of examples, stay as they are. */
+    /** Formats paragraphs that are separated by empty lines. Indented lines, such as examples, keep their layout. */
     private static String paragraphs(String... lines) {
         StringBuilder page = new StringBuilder();
         boolean isIndented = false;
@@ -142,7 +142,7 @@ public final class ManualPages {
         return page.append(isIndented ? ".fi\n" : "").toString();
     }
 
-    /** Text as man(7) takes it: a hyphen as typed, and no line that begins like a request. */
+    /** Escapes text for man(7), so that hyphens stay ASCII and no line is read as a roff request. */
     public static String text(String plain) {
         String escaped = Ansi.OFF
                 .string(plain)

@@ -14,7 +14,10 @@ import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
 import java.util.Set;
 
-/** Writes Ethernet frames with comments as pcapng (draft-ietf-opsawg-pcapng). Each is written whole, so the file can be read at any time. */
+/**
+ * Writes Ethernet frames with comments as pcapng (draft-ietf-opsawg-pcapng). Nothing is buffered, so the file can be
+ * read at any time.
+ */
 public final class PcapFile implements AutoCloseable {
 
     private static final int SECTION = 0x0a0d0d0a;
@@ -27,7 +30,7 @@ public final class PcapFile implements AutoCloseable {
 
     private final FileChannel file;
 
-    /** Only its owner may read a new file, because frames hold the first bytes of what clients send. */
+    /** Creates the file with mode 600, because frames contain the first bytes of client data. */
     public PcapFile(Path path) throws IOException {
         this.file = FileChannel.open(
                 path,
@@ -45,7 +48,10 @@ public final class PcapFile implements AutoCloseable {
                 ByteBuffer.allocate(8).putShort(ETHERNET).putShort((short) 0).putInt(0));
     }
 
-    /** @param length of the whole frame, of which the head is the beginning */
+    /**
+     * @param head the captured beginning of the frame
+     * @param length the length of the whole frame
+     */
     public void write(Instant time, byte[] head, int length, boolean isInbound, String comment) throws IOException {
         byte[] text = comment.getBytes(StandardCharsets.UTF_8);
         ByteBuffer body = ByteBuffer.allocate(20 + padded(head) + 4 + padded(text) + 8 + 4)

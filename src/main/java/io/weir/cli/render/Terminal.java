@@ -87,7 +87,7 @@ public final class Terminal implements AutoCloseable {
         }
     }
 
-    /** The present size, which changes with the window. */
+    /** The current size of the window. */
     public Size size() {
         return stty(List.of("size"))
                 .map(text -> text.split(" "))
@@ -96,10 +96,10 @@ public final class Terminal implements AutoCloseable {
                 .orElse(DEFAULT_SIZE);
     }
 
-    /** @param lines must fit the present size */
+    /** @param lines the page, which must fit the current size */
     public void draw(List<String> lines) {
         StringBuilder page =
-                new StringBuilder(TOP_LEFT); // what was on a line goes first: behind a full one, its end would
+                new StringBuilder(TOP_LEFT); // erase each line first: after a full line, erasing would remove its last character
         for (int i = 0; i < lines.size(); i++) {
             page.append(i == 0 ? "" : "\r\n").append(REST_OF_LINE).append(ControlCharacters.replaceAll(lines.get(i)));
         }

@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
  */
 public record TopFrame(List<TopRow> targets, Map<String, Double> failedWithoutTargetPerSec) {
 
-    /** The lines beside the rows: the headers of page and table, and the number of hidden rows. */
+    /** The number of lines other than rows: the page header, the table heading, and the count of hidden rows. */
     private static final int OTHER_LINES = 5;
 
     private static final TargetRow NEW_TARGET = ViewReader.read(MissingNode.getInstance(), TargetRow.class);
@@ -65,9 +65,11 @@ public record TopFrame(List<TopRow> targets, Map<String, Double> failedWithoutTa
     }
 
     /**
-     * @param head first line of the page
-     * @param width longest line
-     * @param height most lines
+     * Formats the page.
+     *
+     * @param head the first line
+     * @param width the maximum line length
+     * @param height the maximum number of lines
      */
     public List<String> lines(String head, TopRow.Order order, boolean reversed, int width, int height) {
         List<TopRow> sorted = sorted(order, reversed).targets;

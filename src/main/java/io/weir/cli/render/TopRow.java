@@ -39,7 +39,7 @@ public record TopRow(
             this.comparator = comparator;
         }
 
-        /** The comparator. Rows with equal values keep their places from page to page. */
+        /** Breaks ties by name, so that rows with equal values keep their places from page to page. */
         Comparator<TopRow> comparator() {
             return comparator.thenComparing(TopRow::proxyName).thenComparing(TopRow::targetId);
         }
