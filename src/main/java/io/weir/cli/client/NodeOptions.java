@@ -17,7 +17,7 @@ public final class NodeOptions {
     @Option(
             names = "--url",
             paramLabel = "URL",
-            description = "Admin API of the node (or WEIR_URL; default: what FILE says, or http://127.0.0.1:8081)")
+            description = "Admin API of the node (or WEIR_URL; default: from FILE, or http://127.0.0.1:8081)")
     private @Nullable String url;
 
     @Option(
@@ -35,7 +35,8 @@ public final class NodeOptions {
     @Option(
             names = {"-c", "--config"},
             paramLabel = "FILE",
-            description = "Configuration file of the node: its address, key and certificate (or WEIR_CONFIG)")
+            description =
+                    "The node's configuration file, which gives its address, key and certificate (or WEIR_CONFIG)")
     private @Nullable Path config;
 
     private static Optional<String> optionOr(@Nullable Object option, CommandServices services, String variable) {

@@ -26,7 +26,7 @@ public final class NodeOrPins {
     @Option(
             names = "--pin-path",
             paramLabel = "DIR",
-            description = "Read the data path that is pinned there, and ask no node")
+            description = "Use the data path pinned in this directory instead of the admin API")
     private @Nullable Path pins;
 
     /** Whether -c names a file to check, rather than the node's own file. */

@@ -20,13 +20,13 @@ public final class PinOptions {
     @Option(
             names = "--pin-path",
             paramLabel = "DIR",
-            description = "Where the data path is pinned (default: what FILE says, or /sys/fs/bpf/weir)")
+            description = "The directory of the pinned data path (default: from FILE, or /sys/fs/bpf/weir)")
     private @Nullable Path path;
 
     @Option(
             names = {"-c", "--config"},
             paramLabel = "FILE",
-            description = "Configuration file that says where (or WEIR_CONFIG)")
+            description = "The configuration file that sets the pin path (or WEIR_CONFIG)")
     private @Nullable Path config;
 
     /**

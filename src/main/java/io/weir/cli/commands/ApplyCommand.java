@@ -8,11 +8,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code weir apply}: creates a revision from a file. */
 @Command(
         name = "apply",
         description = {
-            "Apply the proxies and common settings of a file on all nodes or on none, as a revision.",
+            "Apply a configuration file on all nodes",
+            "",
+            "The file's proxies and shared settings become a new revision, on all nodes or on none.",
             "",
             "Example: weir apply new.edn --confirm 60"
         })

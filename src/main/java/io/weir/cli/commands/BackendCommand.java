@@ -19,17 +19,17 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code weir backend}: prints how to prepare a server for direct server return. */
 @Command(
         name = "backend",
         description = {
-            "Print what a Linux server needs to be a target in direct server return.",
+            "Print a script that prepares a server for direct return",
             "",
-            "The output is a shell script for root on that server. It sets the VIP, the ARP settings and the tunnel,"
-                    + " and installs a systemd unit that does the same at each boot. It restricts a tunnel to packets"
-                    + " from the nodes, and clamps the MSS.",
+            "Run the script as root on the Linux server. It sets the VIP, the ARP settings and the tunnel, and "
+                    + "installs a systemd unit that does the same at each boot. It restricts a tunnel to packets from the "
+                    + "nodes, and clamps the MSS.",
             "",
-            "Exit codes: 0 printed; 2 the file has no such proxy in this mode, or the nodes' addresses are unknown (use --from)."
+            "Exit codes: 0 printed; 2 the file has no such proxy in this mode, or the nodes' addresses are unknown "
+                    + "(use --from)."
         })
 final class BackendCommand extends PrintingCommand {
 

@@ -23,7 +23,8 @@ final class BgpOptions {
             names = "--bgp",
             paramLabel = "ROUTER",
             description =
-                    "Announce the VIPs to this router, which spreads them over all nodes; repeatable, one for each family")
+                    "Announce the VIPs to this router, which spreads traffic over all nodes; repeatable, one for each address"
+                            + " family")
     private List<String> routers = new ArrayList<>();
 
     @Option(
@@ -32,7 +33,10 @@ final class BgpOptions {
             description = "With --bgp, the nodes' autonomous system (default: 65001)")
     private @Nullable Long as;
 
-    @Option(names = "--router-as", paramLabel = "NUMBER", description = "That of the routers (default: any other)")
+    @Option(
+            names = "--router-as",
+            paramLabel = "NUMBER",
+            description = "The routers' autonomous system (default: any other than the nodes')")
     private @Nullable Long routerAs;
 
     /** @param morePeers all values of --peer but the first */

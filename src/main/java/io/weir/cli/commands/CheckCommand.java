@@ -15,23 +15,22 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code weir check}: reports all errors in a configuration file. */
 @Command(
         name = "check",
         description = {
-            "Check a configuration file, and change nothing.",
+            "Validate a configuration file",
             "",
-            "What this host lacks for it is a warning: the file may be meant for another."
-                    + " Keys and certificates that it names are checked if they can be read."
-                    + " As root, it also tries whether the kernel takes the programs."
-                    + " If this host's service runs the file, what would stop its next start is an error.",
+            "Changes nothing. A requirement that this host does not meet is only a warning, because the file may be "
+                    + "meant for another host. Keys and certificates are checked if they are readable. As root, it also tests "
+                    + "whether the kernel accepts the BPF programs. If this host's service uses the file, anything that would "
+                    + "stop its next start is an error.",
             "",
-            "With --diff, also say what a reload with it would change of the weir that runs: a line a value, as in"
-                    + " proxies[web].default-target[10.0.0.1:80].weight: 50 -> 30. It is asked by its admin API; where"
-                    + " that does not answer, or with --pin-path, what it has read last is compared.",
+            "--diff also shows what a reload would change on the running node, one value per line, as in "
+                    + "proxies[web].default-target[10.0.0.1:80].weight: 50 -> 30. It uses the admin API. If that does not "
+                    + "respond, or with --pin-path, it compares with the configuration that the node last loaded.",
             "",
-            "Exit codes: 0 the file is valid, whatever it changes; 2 it is not, the data path has no room for it, or the service would not start;"
-                    + " 3 --diff, and no weir runs."
+            "Exit codes: 0 the file is valid; 2 it is invalid, too large for the data path, or the service would not "
+                    + "start; 3 --diff found no running node."
         })
 final class CheckCommand extends PrintingCommand {
 
@@ -41,7 +40,7 @@ final class CheckCommand extends PrintingCommand {
     @Mixin
     private final FileArgument file = new FileArgument();
 
-    @Option(names = "--diff", description = "Say what a reload would change")
+    @Option(names = "--diff", description = "Show what a reload would change")
     private boolean diff;
 
     @Override
@@ -58,7 +57,8 @@ final class CheckCommand extends PrintingCommand {
         boolean json = isJson();
         List<String> stoppers = services().stopsService(config, desired);
         if (!json) {
-            // If this line contains "no proxy", the package's postinst does not start the service on a host that forwards.
+            // If this line contains "no proxy", the package's postinst does not start the service on a host that
+            // forwards.
             boolean isJoined =
                     desired.settings().revisions() && desired.proxies().isEmpty();
             out().println(config + " is valid: "

@@ -32,7 +32,7 @@ final class CheckOverrideOptions {
             names = "--expected-codes",
             paramLabel = "CODE",
             split = ",",
-            description = "With --check: the HTTP statuses that are a success, as in 200-399,401")
+            description = "With --check: the HTTP status codes that count as success, as in 200-399,401")
     private @Nullable List<String> expectedCodes;
 
     @Option(
@@ -40,28 +40,31 @@ final class CheckOverrideOptions {
             paramLabel = "BOOL",
             arity = "0..1",
             fallbackValue = "true",
-            description = "With --check: the certificate must be valid; or false")
+            description = "With --check: whether the certificate must be valid")
     private @Nullable Boolean verifyTls;
 
-    @Option(names = "--method", paramLabel = "METHOD", description = "With --check: of the request")
+    @Option(names = "--method", paramLabel = "METHOD", description = "With --check: the HTTP method")
     private @Nullable String method;
 
-    @Option(names = "--send", paramLabel = "TEXT", description = "With --check: what to send")
+    @Option(names = "--send", paramLabel = "TEXT", description = "With --check: the text to send")
     private @Nullable String send;
 
-    @Option(names = "--expect", paramLabel = "TEXT", description = "With --check: what the answer must contain")
+    @Option(
+            names = "--expect",
+            paramLabel = "TEXT",
+            description = "With --check: the text that the response must contain")
     private @Nullable String expect;
 
-    @Option(names = "--query", paramLabel = "NAME", description = "With --check: what to ask a DNS server for")
+    @Option(names = "--query", paramLabel = "NAME", description = "With --check: the name to query at a DNS server")
     private @Nullable String query;
 
-    @Option(names = "--user", paramLabel = "USER", description = "With --check: as whom to log in to a database")
+    @Option(names = "--user", paramLabel = "USER", description = "With --check: the database user")
     private @Nullable String user;
 
     @Option(names = "--role", paramLabel = "ROLE", description = "With --check: primary or replica")
     private @Nullable String role;
 
-    @Option(names = "--timeout-ms", paramLabel = "MS", description = "With --check: how long it may take")
+    @Option(names = "--timeout-ms", paramLabel = "MS", description = "With --check: the timeout")
     private @Nullable Integer timeoutMs;
 
     @Spec

@@ -1,5 +1,7 @@
 package io.weir.cli.commands;
 
+import static java.util.Map.entry;
+
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ControlCharacters;
@@ -22,11 +24,65 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import picocli.AutoComplete;
 import picocli.CommandLine;
+import picocli.CommandLine.Help;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /** Parses a command line, runs its command, and turns every failure into a one-line message and an exit code. */
 public final class Cli {
+
+    /** A section of {@code weir --help}, with its commands by name. */
+    private record Group(String heading, List<Map.Entry<String, Supplier<Object>>> commands) {}
+
+    private static final List<Group> GROUPS = List.of(
+            new Group(
+                    "Set up",
+                    List.of(
+                            entry("setup", SetupCommand::new),
+                            entry("import", ImportCommand::new),
+                            entry("backend", BackendCommand::new),
+                            entry("demo", DemoCommand::new))),
+            new Group(
+                    "Run",
+                    List.of(
+                            entry("check", CheckCommand::new),
+                            entry("run", RunCommand::new),
+                            entry("reload", ReloadCommand::new),
+                            entry("detach", DetachCommand::new))),
+            new Group(
+                    "Monitor",
+                    List.of(
+                            entry("status", StatusCommand::new),
+                            entry("ready", ReadyCommand::new),
+                            entry("top", TopCommand::new),
+                            entry("connections", ConnectionsCommand::new))),
+            new Group(
+                    "Troubleshoot",
+                    List.of(
+                            entry("doctor", DoctorCommand::new),
+                            entry("explain", ExplainCommand::new),
+                            entry("trace", TraceCommand::new))),
+            new Group(
+                    "Manage targets",
+                    List.of(
+                            entry("health", HealthCommand::new),
+                            entry("drain", DrainCommand::new),
+                            entry("undrain", UndrainCommand::new),
+                            entry("persistence", PersistenceCommand::new))),
+            new Group(
+                    "Change the configuration of all nodes",
+                    List.of(
+                            entry("edit", EditCommand::new),
+                            entry("apply", ApplyCommand::new),
+                            entry("target", TargetCommand::new),
+                            entry("confirm", ConfirmCommand::new),
+                            entry("history", HistoryCommand::new),
+                            entry("rollback", RollbackCommand::new))),
+            new Group(
+                    "Manage the cluster",
+                    List.of(entry("cluster", ClusterCommand::new), entry("standby", StandbyCommand::new))));
 
     private final CommandServices services;
     private final PrintWriter out;
@@ -61,57 +117,40 @@ public final class Cli {
         return commandLine(verbose, commands).execute(arranged);
     }
 
-    /** The names of the commands that the help shows. */
-    List<String> verbs() {
-        return commandLine(false).getSubcommands().entrySet().stream()
-                .filter(verb -> !verb.getValue().getCommandSpec().usageMessage().hidden())
-                .map(Map.Entry::getKey)
-                .toList();
-    }
-
-    /** The manual pages of the program and its verbs, by name. */
+    /** The manual pages of the program and its commands, by name. */
     public Map<String, String> manualPages() {
         return new ManualPages(commandLine(false)).pages();
     }
 
     /** The program's completion for bash. */
     public String bashCompletion() {
-        return AutoComplete.bash("weir", commandLine(false)).replaceFirst("^#!.*\n", ""); // the script is sourced, not executed
+        return AutoComplete.bash("weir", commandLine(false))
+                .replaceFirst("^#!.*\n", ""); // the script is sourced, not executed
     }
 
-    /** The commands by name, in the order of the help. */
-    private Map<String, Supplier<Object>> commands() {
+    private static Map<String, Supplier<Object>> commands() {
         Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
-        commands.put("run", RunCommand::new);
-        commands.put("setup", SetupCommand::new);
-        commands.put("import", ImportCommand::new);
-        commands.put("backend", BackendCommand::new);
-        commands.put("check", CheckCommand::new);
-        commands.put("doctor", DoctorCommand::new);
-        commands.put("status", StatusCommand::new);
-        commands.put("ready", ReadyCommand::new);
-        commands.put("health", HealthCommand::new);
-        commands.put("drain", DrainCommand::new);
-        commands.put("undrain", UndrainCommand::new);
-        commands.put("connections", ConnectionsCommand::new);
-        commands.put("explain", ExplainCommand::new);
-        commands.put("trace", TraceCommand::new);
-        commands.put("persistence", PersistenceCommand::new);
-        commands.put("top", TopCommand::new);
-        commands.put("cluster", ClusterCommand::new);
-        commands.put("standby", StandbyCommand::new);
-        commands.put("reload", ReloadCommand::new);
-        commands.put("apply", ApplyCommand::new);
-        commands.put("edit", EditCommand::new);
-        commands.put("target", TargetCommand::new);
-        commands.put("confirm", ConfirmCommand::new);
-        commands.put("history", HistoryCommand::new);
-        commands.put("rollback", RollbackCommand::new);
-        commands.put("detach", DetachCommand::new);
-        commands.put("demo", DemoCommand::new);
+        GROUPS.forEach(
+                group -> group.commands().forEach(command -> commands.put(command.getKey(), command.getValue())));
         commands.put("demo-server", DemoServer::new);
         commands.put("demo-client", DemoClient.Arguments::new);
         return commands;
+    }
+
+    /** The command list of {@code weir --help}. */
+    private static String commandList(Help help) {
+        StringBuilder list = new StringBuilder();
+        Map<String, Help> commands = help.subcommands();
+        for (Group group : GROUPS) {
+            list.append('\n').append(group.heading()).append(":\n");
+            for (Map.Entry<String, Supplier<Object>> command : group.commands()) {
+                CommandSpec spec =
+                        Objects.requireNonNull(commands.get(command.getKey())).commandSpec();
+                list.append(
+                        "  %-13s%s\n".formatted(spec.name(), spec.usageMessage().description()[0]));
+            }
+        }
+        return list.toString();
     }
 
     private CommandLine commandLine(boolean verbose) {
@@ -125,6 +164,7 @@ public final class Cli {
         line.registerConverter(Integer.class, OptionValues::integer);
         line.registerConverter(int.class, OptionValues::integer);
         line.registerConverter(double.class, OptionValues::decimal);
+        line.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, Cli::commandList);
         line.setUsageHelpWidth(Table.WIDTH);
         line.setOut(out);
         line.setErr(err);

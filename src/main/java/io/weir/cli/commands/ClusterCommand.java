@@ -21,15 +21,17 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code weir cluster}: shows the node's cluster, or synchronises the node with its peers. */
 @Command(
         name = "cluster",
         description = {
-            "Show how the node stands among its peers (status), all nodes of the cluster (nodes), or where they serve"
-                    + " something else (diff). Have it exchange facts with all of them now and wait until connections and facts"
-                    + " agree (sync). Print the command with which a new node joins (invite). Remove a dead node (forget NODE).",
+            "Show or manage the cluster",
             "",
-            "Exit codes: 0 done; 1 sync ended before all agreed, or found no cluster, or diff found differences; 3 no node answers."
+            "'status' shows this node's membership and replication, and 'nodes' lists all nodes. 'diff' shows how "
+                    + "their configurations differ. 'sync' synchronises with all peers and waits for the result. 'invite' "
+                    + "prints the command with which a new node joins. 'forget NODE' removes a dead node.",
+            "",
+            "Exit codes: 0 done; 1 sync did not complete or found no cluster, or diff found differences; 3 no node "
+                    + "responds."
         })
 final class ClusterCommand extends NodeCommand {
 
@@ -42,7 +44,7 @@ final class ClusterCommand extends NodeCommand {
             description = "status (default), nodes, sync, diff, invite or forget")
     private String what = ACTIONS.getFirst();
 
-    @Parameters(index = "1", arity = "0..1", paramLabel = "NODE", description = "For forget: its name or id")
+    @Parameters(index = "1", arity = "0..1", paramLabel = "NODE", description = "With forget: the node's name or id")
     private String peer = "";
 
     @Override

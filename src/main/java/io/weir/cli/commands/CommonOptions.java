@@ -7,7 +7,7 @@ final class CommonOptions {
 
     @Option(
             names = {"-v", "--verbose"},
-            description = "Say more, with stack traces")
+            description = "Show more detail, including stack traces")
     boolean verbose;
 
     @Option(

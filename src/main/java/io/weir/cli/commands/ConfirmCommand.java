@@ -4,11 +4,12 @@ package io.weir.cli.commands;
 import io.weir.cli.client.NodeClient;
 import picocli.CommandLine.Command;
 
-/** {@code weir confirm}: keeps the newest revision. */
 @Command(
         name = "confirm",
         description = {
-            "Keep a revision that was applied with --confirm, and end the alarm about changes that a split has left aside."
+            "Keep a revision that was applied with --confirm",
+            "",
+            "Also clears the alert about changes that were set aside after a cluster split."
         })
 final class ConfirmCommand extends RevisingCommand {
 

@@ -22,22 +22,25 @@ import picocli.CommandLine.Option;
 /** The options that select connections. A connection must match all of them. */
 final class ConnectionOptions {
 
-    @Option(names = "--proxy", paramLabel = "NAME", description = "Only of this proxy; needs a node")
+    @Option(
+            names = "--proxy",
+            paramLabel = "NAME",
+            description = "Only connections of this proxy; needs a running node")
     private @Nullable String proxy;
 
     @Option(
             names = "--target",
             paramLabel = "TARGET",
-            description = "Only to this target, as in 10.0.0.1:8080, or 10.0.0.1 for all ports")
+            description = "Only connections to this target, as in 10.0.0.1:8080, or 10.0.0.1 for all ports")
     private @Nullable String target;
 
-    @Option(names = "--client", paramLabel = "PREFIX", description = "Only of clients there: an address or a prefix")
+    @Option(names = "--client", paramLabel = "PREFIX", description = "Only connections from this address or prefix")
     private @Nullable String client;
 
-    @Option(names = "--protocol", paramLabel = "PROTOCOL", description = "Only tcp, or only udp")
+    @Option(names = "--protocol", paramLabel = "PROTOCOL", description = "Only this protocol: tcp or udp")
     private @Nullable String protocol;
 
-    @Option(names = "--state", paramLabel = "STATE", description = "Only established, or only closing")
+    @Option(names = "--state", paramLabel = "STATE", description = "Only this state: established or closing")
     private @Nullable String state;
 
     /** The options as query parameters of the admin API. */

@@ -24,21 +24,21 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code weir connections}: lists or ends the connections in the flow table. */
 @Command(
         name = "connections",
         description = {
-            "Show the connections in the flow table, those that agree with all of the options.",
+            "List or end connections",
             "",
-            "When no node runs here, the pinned flow table is read instead, which needs root and says so on stderr.",
+            "Lists the connections in the flow table that match all filter options. If no node is running, it reads "
+                    + "the pinned flow table instead, which needs root, and notes that on stderr.",
             "",
-            "With --failed, show the latest that did not come about, and why.",
+            "--failed lists the latest failed connections with their reasons.",
             "",
-            "With --delete, end them. Their clients get an RST and connect anew. Drain the target first, or they may get"
-                    + " it again. It says first how many and which, and asks.",
+            "--delete ends the matching connections after a confirmation. Their clients get an RST. Drain the target "
+                    + "first, or they may reconnect to it.",
             "",
-            "Exit codes of --delete: 0 done, or none agrees; 1 the answer was no; 2 nobody could be asked; 3 no node"
-                    + " answers."
+            "Exit codes of --delete: 0 done, or none matches; 1 not confirmed; 2 there is no terminal to confirm on; "
+                    + "3 no node responds."
         })
 final class ConnectionsCommand extends PrintingCommand {
 
@@ -53,19 +53,19 @@ final class ConnectionsCommand extends PrintingCommand {
     @Option(
             names = "--limit",
             paramLabel = "N",
-            description = "Show at most so many (default: 1000; with --failed 100)")
+            description = "The maximum number to list (default: 1000; 100 with --failed)")
     private @Nullable Integer limit;
 
-    @Option(names = "--failed", description = "Show those that failed, the newest first")
+    @Option(names = "--failed", description = "List failed connections, the newest first")
     private boolean failed;
 
-    @Option(names = "--delete", description = "End these connections")
+    @Option(names = "--delete", description = "End the matching connections")
     private boolean delete;
 
-    @Option(names = "--all", description = "With --delete and no other option to choose: end all connections")
+    @Option(names = "--all", description = "With --delete and no filter: end all connections")
     private boolean all;
 
-    @Option(names = "--yes", description = "With --delete: do not ask")
+    @Option(names = "--yes", description = "With --delete: do not ask for confirmation")
     private boolean yes;
 
     @Mixin

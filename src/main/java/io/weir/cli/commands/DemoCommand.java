@@ -8,8 +8,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import picocli.CommandLine.Command;
 
-/** {@code weir demo}: runs the demo. */
-@Command(name = "demo", description = "Show it: real connections through network namespaces, in under a minute")
+@Command(name = "demo", description = "Run a one-minute demo in network namespaces")
 final class DemoCommand extends Subcommand {
 
     @Override

@@ -8,21 +8,22 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code weir detach}: removes the data path. */
 @Command(
         name = "detach",
         description = {
-            "Take the data path off and remove its pins; connections through it end.",
+            "Remove the data path from this host",
             "",
-            "Where other nodes share the VIPs, run 'weir standby' before: connections then go on there."
-                    + " On a host that still has or announces them nothing is taken off, with exit code 1."
+            "Detaches the data path and removes its pins, which ends the connections through it.",
+            "",
+            "If other nodes share the VIPs, run 'weir standby' first, so that the connections continue there. While "
+                    + "this host holds or announces a VIP, the command refuses with exit code 1."
         })
 final class DetachCommand extends Subcommand {
 
     @Mixin
     private final PinOptions pins = new PinOptions();
 
-    @Option(names = "--force", description = "Also on a host that has VIPs by VRRP or BGP")
+    @Option(names = "--force", description = "Detach even if this host holds VIPs by VRRP or BGP")
     private boolean force;
 
     @Override

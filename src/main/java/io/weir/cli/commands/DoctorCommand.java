@@ -12,15 +12,16 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code weir doctor}: diagnoses this host's network setup. */
 @Command(
         name = "doctor",
         description = {
-            "Look at all that is between clients and backends on this host, and say what to do.",
+            "Diagnose this host's network setup",
             "",
-            "It changes nothing. It opens a connection to each backend of a TCP service and to each peer, and sends backends a few SYNs in the name of clients, to see where their answers go.",
+            "Checks the path between clients and backends, and suggests fixes. It changes nothing. It connects to "
+                    + "each peer and to each backend of a TCP service, and sends backends a few SYNs from client-side addresses"
+                    + " to see how the replies are routed.",
             "",
-            "Exit codes: 0 nothing stops traffic, 1 something does."
+            "Exit codes: 0 no problem stops traffic; 1 at least one does."
         })
 final class DoctorCommand extends PrintingCommand {
 

@@ -20,17 +20,16 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code weir drain}: stops new connections to a target. */
 @Command(
         name = "drain",
         description = {
-            "Give a target no new connections; those that are established go on.",
+            "Stop sending new connections to a target",
             "",
-            "It stays so until 'weir undrain', also when"
-                    + " the drain is over: completed with its last connection, or timed out.",
+            "Established connections continue. The target stays drained until 'weir undrain', also after its last "
+                    + "connection has ended or the drain has timed out.",
             "",
-            "With --wait, exit code 0 says that the last connection has ended, and 1 that the drain timed out or was undone."
-                    + " Interrupting the wait does not end the drain, and the same command takes the wait up again.",
+            "With --wait, the exit code is 0 if the last connection ended, and 1 if the drain timed out or was "
+                    + "cancelled. Interrupting the wait does not cancel the drain; repeat the command to keep waiting.",
             "",
             "Example: weir drain 10.0.0.1:8080 --wait --timeout 300 && ssh 10.0.0.1 reboot"
         })
@@ -47,19 +46,20 @@ final class DrainCommand extends NodeCommand {
     @Parameters(
             paramLabel = "TARGET",
             description =
-                    "Address and port, as in 10.0.0.1:8080 or [2001:db8::1]:8080; an address or host name alone for all of its ports; or a target's name")
+                    "An address and port, as in 10.0.0.1:8080 or [2001:db8::1]:8080; an address or host name for all of its "
+                            + "ports; or a target's name")
     private String target = "";
 
-    @Option(names = "--proxy", paramLabel = "NAME", description = "Only there (default: in every proxy that has it)")
+    @Option(names = "--proxy", paramLabel = "NAME", description = "Drain only in this proxy (default: in all proxies)")
     private @Nullable String proxy;
 
-    @Option(names = "--wait", description = "Return when the drain is over")
+    @Option(names = "--wait", description = "Wait until the drain completes or times out")
     private boolean wait;
 
     @Option(
             names = "--timeout",
             paramLabel = "SECONDS",
-            description = "When the drain is over although connections are left (default: as configured)")
+            description = "The time after which the drain times out (default: as configured)")
     private @Nullable Integer timeout;
 
     @Option(names = "--if-needed", description = "Exit with 0 if the target is drained already")
@@ -131,7 +131,8 @@ final class DrainCommand extends NodeCommand {
                 now = drains(node);
                 answered = System.nanoTime();
             } catch (CommandFailure failed) {
-                if (failed.exitCode() != ExitCode.UNREACHABLE || System.nanoTime() - answered > RESTART_TIMEOUT.toNanos()) {
+                if (failed.exitCode() != ExitCode.UNREACHABLE
+                        || System.nanoTime() - answered > RESTART_TIMEOUT.toNanos()) {
                     throw failed;
                 }
             }

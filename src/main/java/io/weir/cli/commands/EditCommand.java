@@ -12,11 +12,13 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 
-/** {@code weir edit}: creates a revision in a text editor. */
 @Command(
         name = "edit",
         description = {
-            "Open the present revision in the editor that VISUAL or EDITOR names, and apply it on all nodes or on none."
+            "Edit the configuration of all nodes",
+            "",
+            "Opens the current revision in the editor named by VISUAL or EDITOR, and applies the result on all nodes "
+                    + "or on none."
         })
 final class EditCommand extends TextCommand {
 

@@ -14,15 +14,15 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code weir explain}: shows how a connection would be handled. */
 @Command(
         name = "explain",
         description = {
-            "Say what would happen to a connection now and why, and change nothing.",
+            "Show how a connection would be handled, and why",
             "",
-            "The data path's own code answers: listener, rule, route, group, target, source address and next hop, or the step that"
-                    + " refuses it. Of a connection that exists it shows the record and which node carries it. Without the client's"
-                    + " port it gives the targets' shares.",
+            "Runs the data path's own code without changing anything. It shows the listener, rule, route, group, "
+                    + "target, source address and next hop, or the step that refuses the connection. For an existing "
+                    + "connection, it shows the flow record and the node that carries it. Without a client port, it shows each "
+                    + "target's share.",
             "",
             "Examples:",
             "  weir explain 198.51.100.7 192.0.2.80:443 --sni shop.example.com",
@@ -33,13 +33,13 @@ final class ExplainCommand extends NodeCommand {
     @Parameters(index = "0", paramLabel = "CLIENT[:PORT]", description = "The client's address")
     private String client = "";
 
-    @Parameters(index = "1", paramLabel = "VIP:PORT", description = "What it connects to")
+    @Parameters(index = "1", paramLabel = "VIP:PORT", description = "The address that the client connects to")
     private String vip = "";
 
-    @Option(names = "--udp", description = "It speaks UDP, not TCP")
+    @Option(names = "--udp", description = "The connection uses UDP instead of TCP")
     private boolean udp;
 
-    @Option(names = "--sni", paramLabel = "NAME", description = "The server name of its TLS hello")
+    @Option(names = "--sni", paramLabel = "NAME", description = "The server name in the client's TLS hello")
     private @Nullable String sni;
 
     @Override

@@ -25,36 +25,40 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code weir health}: shows the health of targets, forces it, or checks a target now. */
 @Command(
         name = "health",
         description = {
-            "Show how targets are by their checks; or declare one up or down; or check one now.",
+            "Show, override or check the health of targets",
             "",
-            "With --check, the other options try settings that the target's :health-check does not have. Such a trial"
-                    + " counts for nothing.",
+            "With --check, the other options try settings that differ from the target's :health-check. Such a trial "
+                    + "does not affect the target's health.",
             "",
-            "Exit codes: 0 done, and with --check: it passed; 1 the check failed."
+            "Exit codes: 0 done, or the check passed; 1 the check failed."
         })
 final class HealthCommand extends NodeCommand {
 
     private static final Set<String> FORCE_VALUES = Set.of("healthy", "unhealthy", "auto");
 
-    @Parameters(index = "0", arity = "0..1", paramLabel = "PROXY", description = "Only of this proxy")
+    @Parameters(index = "0", arity = "0..1", paramLabel = "PROXY", description = "Show only this proxy")
     private @Nullable String proxy;
 
-    @Parameters(index = "1", arity = "0..1", paramLabel = "TARGET", description = "Only this one, as in 10.0.0.1:8080")
+    @Parameters(
+            index = "1",
+            arity = "0..1",
+            paramLabel = "TARGET",
+            description = "Show only this target, as in 10.0.0.1:8080")
     private @Nullable String target;
 
     @Option(
             names = "--force",
             paramLabel = "HEALTH",
-            description = "Declare it healthy or unhealthy, whatever its checks say; auto leaves it to them again")
+            description = "Override the checks with healthy or unhealthy; auto removes the override")
     private @Nullable String force;
 
     @Option(
             names = "--check",
-            description = "Check it now; the result counts like any other, and for nothing where other nodes check it")
+            description =
+                    "Check the target now; the result counts like a regular check, unless other nodes check this target")
     private boolean check;
 
     @Mixin

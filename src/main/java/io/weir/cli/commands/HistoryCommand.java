@@ -12,11 +12,9 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code weir history}: lists the revisions, or prints one. */
 @Command(
         name = "history",
-        description = {"List the revisions, or print the text of one.", "", "Example: weir history current > backup.edn"
-        })
+        description = {"List the revisions, or print one", "", "Example: weir history current > backup.edn"})
 final class HistoryCommand extends NodeCommand {
 
     @Parameters(arity = "0..1", paramLabel = "N", description = "The number or id of a revision, or current")

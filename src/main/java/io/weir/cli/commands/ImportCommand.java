@@ -16,34 +16,34 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code weir import}: converts another load balancer's configuration. */
 @Command(
         name = "import",
         description = {
-            "Print a configuration of keepalived, HAProxy or nginx as Weir's, and change nothing.",
+            "Convert a keepalived, HAProxy or nginx configuration",
             "",
-            "Weir's file goes to stdout. Each line that is not carried over as it is stands on stderr with what to do, and as a"
-                    + " comment in the file. For keepalived, stderr also shows its file without the virtual servers and with the lines"
-                    + " that Weir needs. 'weir setup --from FILE' writes both.",
+            "Prints Weir's configuration to stdout, and changes no file. Each line that cannot be converted exactly "
+                    + "is reported on stderr and in a comment, with advice. For keepalived, stderr also shows a new "
+                    + "keepalived.conf, without the virtual servers and with the lines that Weir needs. 'weir setup --from "
+                    + "FILE' writes both files.",
             "",
             "Example:",
             "  weir import /etc/haproxy/haproxy.cfg > weir.edn",
             "",
-            "Exit codes: 0 it behaves the same, or the differences are harmless; 1 something would break, and the rest is printed;"
-                    + " 2 the file cannot be read, or its own program would refuse it."
+            "Exit codes: 0 the behavior is the same, or the differences are harmless; 1 something would break, but "
+                    + "the rest is printed; 2 the file is unreadable, or invalid for its own program."
         })
 final class ImportCommand extends Subcommand {
 
-    @Parameters(paramLabel = "FILE", description = "The other balancer's main file")
+    @Parameters(paramLabel = "FILE", description = "The other load balancer's main configuration file")
     private Path file = Path.of("");
 
     @Option(
             names = "--from",
             paramLabel = "PROGRAM",
-            description = "keepalived, haproxy or nginx (default: found by the text)")
+            description = "keepalived, haproxy or nginx (default: detected from the content)")
     private @Nullable String from;
 
-    @Option(names = "--vrrp", description = "Print keepalived's new file to stdout, in place of Weir's")
+    @Option(names = "--vrrp", description = "Print keepalived's new file to stdout instead of Weir's")
     private boolean vrrp;
 
     @Override

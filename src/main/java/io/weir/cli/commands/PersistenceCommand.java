@@ -16,16 +16,17 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code weir persistence}: lists and clears stored clients. */
 @Command(
         name = "persistence",
         description = {
-            "List the clients that :session-persistence {:timeout-sec …} keeps with their servers.",
+            "List or clear stored client-to-server assignments",
+            "",
+            "These are the assignments made by :session-persistence {:timeout-sec …}.",
             "",
             "Example: weir persistence --server 10.0.0.1 --clear"
         })
 final class PersistenceCommand extends NodeCommand {
-    @Option(names = "--proxy", paramLabel = "NAME", description = "Only those of this proxy's group")
+    @Option(names = "--proxy", paramLabel = "NAME", description = "Only the clients of this proxy's group")
     private @Nullable String proxy;
 
     @Option(names = "--client", paramLabel = "ADDRESS", description = "Only this client")
@@ -34,7 +35,7 @@ final class PersistenceCommand extends NodeCommand {
     @Option(names = "--server", paramLabel = "ADDRESS", description = "Only the clients of this server")
     private @Nullable String server;
 
-    @Option(names = "--clear", description = "Forget their servers on all nodes; connections go on")
+    @Option(names = "--clear", description = "Clear the assignments on all nodes; open connections continue")
     private boolean clear;
 
     @Option(names = "--all", description = "With --clear: all clients")

@@ -11,7 +11,7 @@ import picocli.CommandLine.Option;
 /** A command that prints its result as text or as JSON. */
 abstract class PrintingCommand extends Subcommand {
 
-    @Option(names = "--json", description = "As JSON")
+    @Option(names = "--json", description = "Print JSON")
     private boolean json;
 
     final boolean isJson() {

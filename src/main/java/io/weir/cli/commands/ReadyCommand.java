@@ -5,13 +5,15 @@ import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import picocli.CommandLine.Command;
 
-/** {@code weir ready}: reports by its exit code whether the node is ready. */
 @Command(
         name = "ready",
         description = {
-            "Say whether the data path holds all that the node wants of it, and the connections of its peers; needs no key.",
+            "Exit with 0 if the node is ready for traffic",
             "",
-            "Exit codes: 0 it does, 1 it does not yet (and why), 3 no node answers."
+            "A node is ready when its configuration is fully applied and it has received its peers' connections. No "
+                    + "API key is needed.",
+            "",
+            "Exit codes: 0 ready; 1 not ready, with the reason; 3 no node responds."
         })
 final class ReadyCommand extends NodeCommand {
 

@@ -21,16 +21,16 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code weir reload}: makes a running node reload its configuration file, and prints the result. */
 @Command(
         name = "reload",
         description = {
-            "Have a running weir read its configuration file again, whole or not at all, and say what has changed.",
+            "Reload the configuration file",
             "",
-            "It is asked by its admin API; where that does not answer or refuses the key of -c, or with --pin-path, by SIGHUP.",
+            "The running node applies the whole file or nothing, and the changes are printed. The request uses the "
+                    + "admin API. If that does not respond or refuses the key from -c, or with --pin-path, it uses SIGHUP.",
             "",
-            "Exit codes: 0 done, or nothing has changed; 1 the kernel or a port refused; 2 the file is no good; 3 no weir"
-                    + " runs. With 1 and 2, what ran before goes on."
+            "Exit codes: 0 done, or nothing changed; 1 the kernel refused a change, or a port could not be opened; 2 "
+                    + "the file is invalid; 3 no node is running. After 1 and 2, the previous configuration stays in effect."
         })
 final class ReloadCommand extends PrintingCommand {
 

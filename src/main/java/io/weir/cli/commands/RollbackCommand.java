@@ -9,19 +9,18 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code weir rollback}: restores an earlier revision. */
 @Command(
         name = "rollback",
-        description = {"Bring the text of an earlier revision back on all nodes, as a new revision."})
+        description = {"Restore an earlier revision on all nodes", "", "The earlier text becomes a new revision."})
 final class RollbackCommand extends RevisingCommand {
 
     @Parameters(
             arity = "0..1",
             paramLabel = "N",
-            description = "Its number or id (default: the last one with another text)")
+            description = "The revision's number or id (default: the latest one with a different text)")
     private @Nullable String revision;
 
-    @Option(names = "--dry-run", description = "Have all nodes check it, say what it does, and change nothing")
+    @Option(names = "--dry-run", description = "Validate on all nodes and show the changes without applying them")
     private boolean dryRun;
 
     @Override

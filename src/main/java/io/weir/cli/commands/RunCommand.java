@@ -21,8 +21,7 @@ import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code weir run}: attaches the data path and runs until a signal stops it. */
-@Command(name = "run", description = "Run the load balancer (also without a verb)")
+@Command(name = "run", description = "Run the load balancer (the default command)")
 final class RunCommand extends Subcommand {
 
     private static final int START_TIMEOUT_SECONDS = 10;

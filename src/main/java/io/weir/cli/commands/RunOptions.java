@@ -28,7 +28,8 @@ final class RunOptions {
             names = {"-c", "--config"},
             paramLabel = "FILE",
             description =
-                    "Configuration file to run (default: config.edn). With the package, the service and all other verbs use /etc/weir/weir.edn")
+                    "Configuration file to run (default: config.edn). With the package, the service and all other commands "
+                            + "use /etc/weir/weir.edn")
     private @Nullable Path config;
 
     @Option(

@@ -24,15 +24,15 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code weir setup}: writes the configuration files of this host. */
 @Command(
         name = "setup",
         description = {
-            "Write the configuration of this host: of a single load balancer, of one of a pair, or of one of many with BGP.",
+            "Write the configuration files for this host",
             "",
-            "What the options leave out is asked, or found by this host's addresses and routes. The files are listed"
-                    + " before they are written: weir.edn, and as needed addresses, keepalived.conf, bird.conf and a keyring. What was"
-                    + " there is kept beside them, with the ending .old, or .old.2 and so on if there is one.",
+            "Sets up a single load balancer, one of a pair, or one of many with BGP. Missing options are asked for, "
+                    + "or derived from this host's addresses and routes. The files are listed before they are written: weir.edn"
+                    + " and, as needed, addresses, keepalived.conf, bird.conf and a keyring. An existing file is kept with the "
+                    + "suffix .old, or .old.2 and so on.",
             "",
             "Examples:",
             "  weir setup --vip 192.0.2.80 --target 10.0.0.1:8080 --target 10.0.0.2:8080",
@@ -53,50 +53,52 @@ final class SetupCommand extends Subcommand {
             description = "The port that clients use, or a range; repeatable (default: 80)")
     private List<String> ports = new ArrayList<>();
 
-    @Option(names = "--udp", description = "The service speaks UDP, not TCP")
+    @Option(names = "--udp", description = "The service uses UDP instead of TCP")
     private boolean udp;
 
     @Option(
             names = {"-t", "--target"},
             paramLabel = "IP:PORT",
-            description = "A backend; repeatable. Without a port it gets the one that the client asked for")
+            description = "A backend; repeatable. Without a port, the client's destination port is used")
     private List<String> targets = new ArrayList<>();
 
-    @Option(names = "--name", paramLabel = "NAME", description = "Of the service (default: web)")
+    @Option(names = "--name", paramLabel = "NAME", description = "The name of the service (default: web)")
     private String name = "web";
 
     @Option(
             names = {"-i", "--interface"},
             paramLabel = "IFACE",
-            description = "Where clients come in (default: where the VIP's network is)")
+            description = "The interface towards the clients (default: the one in the VIP's network)")
     private @Nullable String clients;
 
     @Option(
             names = "--peer",
             paramLabel = "ADDRESS",
             description =
-                    "The other load balancer of a pair, by its own address; repeatable with --bgp; 'none' asks no more")
+                    "The fixed address of the other load balancer of a pair; repeatable with --bgp; 'none' for a single node")
     private List<String> peers = new ArrayList<>();
 
     @Option(
             names = "--gateway",
             paramLabel = "ADDRESS",
             description =
-                    "What the backends of a pair have as their default gateway; it moves with the VIPs. One for each family")
+                    "The default gateway of a pair's backends, which moves with the VIPs; one for each address family")
     private List<String> gateways = new ArrayList<>();
 
     @Option(
             names = "--mode",
             paramLabel = "MODE",
             description =
-                    "nat: backends see the clients, and must answer through this host (default); full-nat: they stay as they are; dsr: they have the VIP, and answer directly")
+                    "nat: backends see the client's address and must reply through this host (default); full-nat: backends "
+                            + "need no change; dsr: backends have the VIP and reply directly")
     private String mode = "nat";
 
     @Option(
             names = "--source-address",
             paramLabel = "ADDRESS",
             description =
-                    "With full-nat, what backends see in place of the clients; repeatable (default: the VIP, or this host's address)")
+                    "With full-nat, the source address that backends see; repeatable (default: the VIP, or this host's "
+                            + "address)")
     private List<String> sources = new ArrayList<>();
 
     @Option(names = "--unicast", description = "Send VRRP to the peer's address, for networks without multicast")
@@ -110,7 +112,8 @@ final class SetupCommand extends Subcommand {
     @Option(
             names = "--join",
             paramLabel = "ADDRESS",
-            description = "Take all options and the keyring from this node, as 'weir cluster invite' says there")
+            description =
+                    "Join the cluster of this node and copy its options and keyring; 'weir cluster invite' prints the command")
     private @Nullable String join;
 
     @Mixin
@@ -120,25 +123,29 @@ final class SetupCommand extends Subcommand {
             names = "--from",
             paramLabel = "FILE",
             description =
-                    "Replace the keepalived, HAProxy or nginx that has this file, and take its services as 'weir import' does. With --join, the services are the cluster's")
+                    "Replace the keepalived, HAProxy or nginx that uses this file, and import its services. With --join, the "
+                            + "services come from the cluster")
     private @Nullable Path from;
 
-    @Option(names = "--undo", description = "Restore the files and services that this command has changed")
+    @Option(names = "--undo", description = "Restore the files and services that this command changed")
     private boolean undo;
 
     @Mixin
     private final BgpOptions bgp = new BgpOptions();
 
-    @Option(names = "--etc", paramLabel = "DIR", description = "Where weir/, keepalived/ and bird/ are (default: /etc)")
+    @Option(
+            names = "--etc",
+            paramLabel = "DIR",
+            description = "The directory that contains weir/, keepalived/ and bird/ (default: /etc)")
     private Path etc = Path.of("/etc");
 
-    @Option(names = "--diff", description = "Show every line that changes, in place of the summary")
+    @Option(names = "--diff", description = "Show every changed line instead of the summary")
     private boolean diff;
 
-    @Option(names = "--dry-run", description = "Show the difference, and write nothing")
+    @Option(names = "--dry-run", description = "Show the changes without writing them")
     private boolean dryRun;
 
-    @Option(names = "--yes", description = "Write without a question")
+    @Option(names = "--yes", description = "Do not ask for confirmation")
     private boolean yes;
 
     @Override

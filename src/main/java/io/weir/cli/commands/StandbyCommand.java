@@ -7,25 +7,25 @@ import io.weir.cli.client.NodeClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code weir standby}: takes a node out of service, or returns it. */
 @Command(
         name = "standby",
         description = {
-            "Hand this node's traffic to the other nodes, by BGP or VRRP; connections go on there.",
+            "Hand this node's traffic over to the other nodes",
             "",
-            "It waits until they hold its connections, and refuses if none can take the VIPs. The node stays out,"
-                    + " also after a reboot, until 'weir standby --off'.",
+            "Waits until the other nodes have replicated this node's connections, then moves the VIPs by BGP or VRRP,"
+                    + " so that the connections continue. It refuses if no other node can take the VIPs. The node stays in "
+                    + "standby, also after a reboot, until 'weir standby --off'.",
             "",
-            "Exit codes: 0 the VIPs have left, 1 they have not (and why), 3 no node answers.",
+            "Exit codes: 0 the VIPs have moved; 1 they have not, with the reason; 3 no node responds.",
             "",
             "Example: weir standby && reboot"
         })
 final class StandbyCommand extends NodeCommand {
 
-    @Option(names = "--off", description = "Take part again")
+    @Option(names = "--off", description = "Leave standby")
     private boolean off;
 
-    @Option(names = "--force", description = "Also if no other node can carry the connections on")
+    @Option(names = "--force", description = "Enter standby even if no other node can take the connections")
     private boolean force;
 
     @Override

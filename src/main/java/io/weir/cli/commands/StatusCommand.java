@@ -12,14 +12,16 @@ import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code weir status}: shows the status of the node, or of the pinned data path if no node runs. */
 @Command(
         name = "status",
         description = {
-            "Show how the node is: interfaces, targets with their weights and why they have them, circuits, drains, and"
-                    + " packets that were not plainly forwarded.",
+            "Show problems, pools and traffic",
             "",
-            "When no node runs here, the pinned data path is read instead, which needs root and says so on stderr."
+            "Lists the current problems, then each target with its weight and health, then failed connections, "
+                    + "circuits, drains, VIPs and packet counts. -v adds the interfaces and their modes.",
+            "",
+            "If no node is running, it reads the pinned data path instead, which needs root, and notes that on "
+                    + "stderr."
         })
 final class StatusCommand extends PrintingCommand {
 

@@ -16,11 +16,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code weir target}: adds, removes or reweights one target. */
 @Command(
         name = "target",
         description = {
-            "Add a target to a proxy, remove it, or give it another weight: on all nodes, as a revision.",
+            "Add, remove or reweight a target on all nodes",
+            "",
+            "The change becomes a new revision.",
             "",
             "Example: weir target add web 10.0.0.3:8080"
         })
@@ -32,7 +33,7 @@ final class TargetCommand extends RevisingCommand {
     @Parameters(index = "1", paramLabel = "PROXY", description = "The name of the proxy")
     private String proxy = "";
 
-    @Parameters(index = "2", paramLabel = "TARGET", description = "As in the file, or its :name")
+    @Parameters(index = "2", paramLabel = "TARGET", description = "The target as written in the file, or its :name")
     private String target = "";
 
     @Parameters(

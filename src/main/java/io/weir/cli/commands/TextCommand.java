@@ -37,16 +37,16 @@ abstract class TextCommand extends RevisingCommand {
     private static final Pattern CONTROL_AS_BLANK =
             Pattern.compile("\"(?:[^\"\\\\]++|\\\\.)*+\"|;[^\\r\\n]*+|([\\x00-\\x1f&&[^\\t\\r\\n]])");
 
-    @Option(names = "--yes", description = "Apply without a question")
+    @Option(names = "--yes", description = "Do not ask for confirmation")
     private boolean yes;
 
-    @Option(names = "--dry-run", description = "Have all nodes check it, say what it does, and change nothing")
+    @Option(names = "--dry-run", description = "Validate on all nodes and show the changes without applying them")
     private boolean dryRun;
 
     @Option(
             names = "--confirm",
             paramLabel = "SECONDS",
-            description = "Go back after this time, unless 'weir confirm' follows")
+            description = "Roll back after this time, unless 'weir confirm' is run")
     private @Nullable Integer confirm;
 
     /**

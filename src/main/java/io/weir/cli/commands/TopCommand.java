@@ -18,17 +18,15 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code weir top}: shows the current traffic of targets. */
 @Command(
         name = "top",
         description = {
-            "Show what goes over targets now, the busiest first.",
+            "Show live traffic by target, the busiest first",
             "",
-            "In a terminal the page is drawn anew until q is pressed:"
-                    + " n, a, b, p and t sort by new connections, active ones, bytes, packets and target, r reverses.",
+            "In a terminal, the page refreshes until you press q. The keys n, a, b, p and t sort by new connections, "
+                    + "active connections, bytes, packets and target; r reverses the order.",
             "",
-            "Elsewhere it prints one page and ends, or as many as -n says. Bytes, packets and active connections are those of"
-                    + " the target, by whichever proxy they came; new connections are those of the row's proxy."
+            "Without a terminal, it prints one page, or the number given with -n."
         })
 final class TopCommand extends NodeCommand {
 
@@ -36,16 +34,16 @@ final class TopCommand extends NodeCommand {
     private static final double LONGEST_SECONDS = 3600;
     private static final int UNLIMITED = Integer.MAX_VALUE;
 
-    @Option(names = "--interval", paramLabel = "SECONDS", description = "Between two pages (default: 1)")
+    @Option(names = "--interval", paramLabel = "SECONDS", description = "The time between two pages (default: 1)")
     private double interval = 1;
 
     @Option(
             names = "--sort",
             paramLabel = "WORD",
-            description = "By new, active, bytes, packets or target (default: new)")
+            description = "Sort by new, active, bytes, packets or target (default: new)")
     private String sort = "new";
 
-    @Option(names = "-n", paramLabel = "N", description = "End after so many pages")
+    @Option(names = "-n", paramLabel = "N", description = "Exit after this many pages")
     private @Nullable Integer pages;
 
     private TopRow.Order order = TopRow.Order.NEW;

@@ -28,14 +28,14 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code weir trace}: follows packets as they pass the data path. */
 @Command(
         name = "trace",
         description = {
-            "Follow packets live: what came in, what went out, the verdict and its reason.",
+            "Show packets live as they pass the data path",
             "",
-            "It sees what tcpdump does not, in every XDP mode, and shows at most 1,000 packets a second; others are counted. It"
-                    + " needs the full key, runs once at a time, and ends with Ctrl-C or when its reader dies.",
+            "Shows each packet before and after, with the verdict and its reason. Unlike tcpdump, it works in every "
+                    + "XDP mode. It shows at most 1,000 packets a second and counts the rest. It needs the full-access key, and"
+                    + " only one trace can run at a time. It ends with Ctrl-C, or when its output is closed.",
             "",
             "Example:",
             "  weir trace --client 198.51.100.7 --pcap client.pcapng"
@@ -44,23 +44,27 @@ final class TraceCommand extends NodeCommand {
 
     private static final DateTimeFormatter CLOCK = DateTimeFormatter.ofPattern("HH:mm:ss.SSSSSS", Locale.ROOT);
 
-    @Option(names = "--client", paramLabel = "PREFIX", description = "Only of clients there: an address or a prefix")
+    @Option(names = "--client", paramLabel = "PREFIX", description = "Only packets of this client address or prefix")
     private @Nullable String client;
 
-    @Option(names = "--proxy", paramLabel = "NAME", description = "Only of this proxy")
+    @Option(names = "--proxy", paramLabel = "NAME", description = "Only packets of this proxy")
     private @Nullable String proxy;
 
-    @Option(names = "--target", paramLabel = "TARGET", description = "Only of this target, with or without its port")
+    @Option(
+            names = "--target",
+            paramLabel = "TARGET",
+            description = "Only packets of this target, given with or without its port")
     private @Nullable String target;
 
     @Option(
             names = "--pcap",
             paramLabel = "FILE",
             description =
-                    "Also write the first 256 bytes of both sides for Wireshark, with the verdict as comment; - writes them to stdout, in place of the lines")
+                    "Also write the first 256 bytes of each packet, before and after, to a file for Wireshark, with the "
+                            + "verdict as a comment; - writes to stdout instead of the text")
     private @Nullable Path pcap;
 
-    @Option(names = "-n", paramLabel = "N", description = "End after so many packets")
+    @Option(names = "-n", paramLabel = "N", description = "Exit after this many packets")
     private int maxPackets = Integer.MAX_VALUE;
 
     private int seen;

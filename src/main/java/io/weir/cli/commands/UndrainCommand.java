@@ -9,17 +9,20 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code weir undrain}: ends a drain, so that the target serves again. */
-@Command(name = "undrain", description = "Give a drained target its weight back")
+@Command(name = "undrain", description = "Send new connections to a drained target again")
 final class UndrainCommand extends NodeCommand {
 
     @Parameters(
             paramLabel = "TARGET",
             description =
-                    "Address and port, as in 10.0.0.1:8080 or [2001:db8::1]:8080; an address or host name alone for all of its ports; or a target's name")
+                    "An address and port, as in 10.0.0.1:8080 or [2001:db8::1]:8080; an address or host name for all of its "
+                            + "ports; or a target's name")
     private String target = "";
 
-    @Option(names = "--proxy", paramLabel = "NAME", description = "Only there (default: wherever it is drained)")
+    @Option(
+            names = "--proxy",
+            paramLabel = "NAME",
+            description = "Undrain only in this proxy (default: in all proxies)")
     private @Nullable String proxy;
 
     @Option(names = "--if-needed", description = "Exit with 0 if the target is not drained")

@@ -45,7 +45,8 @@ public final class ManualPages {
 
     private Stream<CommandLine> commands() {
         return program.getSubcommands().values().stream()
-                .filter(subcommand -> !subcommand.getCommandSpec().usageMessage().hidden());
+                .filter(subcommand ->
+                        !subcommand.getCommandSpec().usageMessage().hidden());
     }
 
     private static String name(CommandLine subcommand) {
@@ -71,8 +72,11 @@ public final class ManualPages {
         section(page, "ARGUMENTS", spec.positionalParameters().stream(), ArgSpec::paramLabel);
         if (command == program) {
             page.append(".SH COMMANDS\n");
-            commands().forEach(subcommand ->
-                    item(page, "\\fB" + text(subcommand.getCommandName()) + "\\fR", summary(subcommand.getCommandSpec())));
+            commands()
+                    .forEach(subcommand -> item(
+                            page,
+                            "\\fB" + text(subcommand.getCommandName()) + "\\fR",
+                            summary(subcommand.getCommandSpec())));
         }
         if (spec.usageMessage().footer().length > 0) {
             page.append(".SH NOTES\n").append(paragraphs(spec.usageMessage().footer()));
@@ -92,7 +96,8 @@ public final class ManualPages {
     private String seeAlso(CommandLine command) {
         return command == program
                 ? ".BR weir.edn (5),\n"
-                        + commands().map(subcommand -> ".BR " + text(name(subcommand)) + " (8)")
+                        + commands()
+                                .map(subcommand -> ".BR " + text(name(subcommand)) + " (8)")
                                 .collect(Collectors.joining(",\n"))
                 : ".BR weir (8)";
     }

@@ -98,8 +98,8 @@ public final class Terminal implements AutoCloseable {
 
     /** @param lines the page, which must fit the current size */
     public void draw(List<String> lines) {
-        StringBuilder page =
-                new StringBuilder(TOP_LEFT); // erase each line first: after a full line, erasing would remove its last character
+        StringBuilder page = new StringBuilder(
+                TOP_LEFT); // erase each line first: after a full line, erasing would remove its last character
         for (int i = 0; i < lines.size(); i++) {
             page.append(i == 0 ? "" : "\r\n").append(REST_OF_LINE).append(ControlCharacters.replaceAll(lines.get(i)));
         }

@@ -90,24 +90,25 @@ class CliTest {
         assertThat(services.started).isNull();
     }
 
-    /** Every option that {@code weir} takes without a verb, before every verb. */
-    static Stream<Arguments> optionsBeforeVerbs() {
-        return verbs().filter(verb -> !verb.isEmpty() && !verb.equals("run"))
-                .flatMap(verb -> Stream.of(
+    /** Every option that {@code weir} takes without a command, before every command. */
+    static Stream<Arguments> optionsBeforeCommands() {
+        return commands()
+                .filter(command -> !command.isEmpty() && !command.equals("run"))
+                .flatMap(command -> Stream.of(
                                 "-c refused.edn", "--config=refused.edn", "-i eth0", "-p 80", "-t a", "-s", "-w")
-                        .map(option -> Arguments.of(option, verb)));
+                        .map(option -> Arguments.of(option, command)));
     }
 
     @ParameterizedTest
-    @MethodSource("optionsBeforeVerbs")
-    void an_option_before_a_verb_is_read_or_refused_by_the_verb(String option, String verb) {
+    @MethodSource("optionsBeforeCommands")
+    void an_option_before_a_verb_is_read_or_refused_by_the_verb(String option, String command) {
         services.environment.put("WEIR_URL", "nowhere");
-        int behind = run((verb + " " + option).split(" "));
+        int behind = run((command + " " + option).split(" "));
         String said = out + "|" + err;
         out.getBuffer().setLength(0);
         err.getBuffer().setLength(0);
 
-        assertThat(run((option + " " + verb).split(" "))).isEqualTo(behind);
+        assertThat(run((option + " " + command).split(" "))).isEqualTo(behind);
         assertThat(out + "|" + err).isEqualTo(said);
     }
 
@@ -221,20 +222,30 @@ class CliTest {
         assertThat(services.started).isNull();
     }
 
-    /** The program itself, and each of its commands. */
-    static Stream<String> verbs() {
-        List<String> verbs = new Cli(
-                        new FakeCommandServices(),
-                        new PrintWriter(Writer.nullWriter()),
-                        new PrintWriter(Writer.nullWriter()))
-                .verbs();
-        return Stream.concat(Stream.of(""), verbs.stream());
+    /** The empty string for the program itself, and the name of each command. */
+    static Stream<String> commands() {
+        PrintWriter nowhere = new PrintWriter(Writer.nullWriter());
+        return new Cli(new FakeCommandServices(), nowhere, nowhere)
+                .manualPages().keySet().stream().map(page -> page.replaceFirst("^weir-?", ""));
+    }
+
+    @Test
+    void help_lists_every_command_on_one_line_under_a_task() {
+        assertThat(run("--help")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString())
+                .contains("\n\nTroubleshoot:\n  doctor       Diagnose this host's network setup\n  explain ");
+        assertThat(out.toString()
+                        .lines()
+                        .filter(line -> line.matches("  [a-z-]+ {2,}[A-Z].*"))
+                        .map(line -> line.strip().split(" ")[0]))
+                .containsExactlyInAnyOrderElementsOf(
+                        commands().filter(name -> !name.isEmpty()).toList());
     }
 
     @ParameterizedTest
-    @MethodSource("verbs")
-    void help_fits_a_terminal_and_has_no_line_of_a_word_or_two_within_a_paragraph(String verb) {
-        assertThat(run((verb + " --help").strip().split(" "))).isEqualTo(ExitCode.DONE);
+    @MethodSource("commands")
+    void help_fits_a_terminal_and_has_no_line_of_a_word_or_two_within_a_paragraph(String command) {
+        assertThat(run((command + " --help").strip().split(" "))).isEqualTo(ExitCode.DONE);
         List<String> lines = out.toString().lines().toList();
         assertThat(lines).isNotEmpty().allSatisfy(line -> assertThat(line).hasSizeLessThanOrEqualTo(80));
         for (int i = 1; i < lines.size(); i++) {
