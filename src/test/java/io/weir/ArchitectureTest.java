@@ -121,7 +121,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void only_the_engine_and_its_owners_use_its_internal_packages() {
+    void the_apis_statistics_and_commands_do_not_use_engine_internals() {
         noClasses()
                 .that()
                 .resideInAnyPackage("io.weir.admin..", "io.weir.api..", "io.weir.stats..", "io.weir.cli.commands..")

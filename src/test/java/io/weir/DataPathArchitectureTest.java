@@ -126,8 +126,8 @@ final class DataPathArchitectureTest {
         words.addAll(List.of("-Wall", "-Wextra", "-Werror", "-Wno-unused-function", "-Wno-undefined-internal"));
         words.addAll(
                 List.of("-Ibpf", "-I/usr/include/" + Run.command("uname", "-m").strip() + "-linux-gnu", "-xc"));
-        // The driver would start a compiler for each file. The compiler itself reads them one after the other, each by
-        // itself.
+        // The clang driver would start one process for each file. With -Xclang, a single process compiles each file
+        // separately.
         words.add("bpf/" + headers.getFirst());
         headers.stream().skip(1).forEach(header -> words.addAll(List.of("-Xclang", "bpf/" + header)));
         Run.command(words.toArray(String[]::new));

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class DemoLabTest {
 
     @Test
-    void the_demo_is_true_and_leaves_nothing_behind() throws Exception {
+    void the_demo_passes_its_checks_and_cleans_up() throws Exception {
         try (Program demo = demo()) {
             assertThat(demo.exitCode()).as(demo.output()).isZero();
             assertThat(demo.output()).contains("All of it is true.");
@@ -31,7 +31,7 @@ class DemoLabTest {
         assertNothingIsLeft();
     }
 
-    /** Starts it once no other runs on this machine. */
+    /** Starts the demo, retrying while another demo runs on this machine. */
     private static Program demo() throws Exception {
         long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(5);
         while (true) {

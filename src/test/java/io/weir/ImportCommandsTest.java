@@ -46,7 +46,7 @@ class ImportCommandsTest {
     }
 
     @Test
-    void the_exit_code_says_whether_something_breaks_and_stdout_has_only_the_file() throws IOException {
+    void import_reports_breakage_by_exit_code_and_prints_only_the_configuration_to_stdout() throws IOException {
         assertThat(weir("import", file("good", KEEPALIVED))).isZero();
         assertThat(ConfigFile.parse(out.toString(), "").proxies()).hasSize(1);
         assertThat(err.toString()).contains("vrrp_instance one", "weir_ready").doesNotContain("virtual_server");
@@ -60,7 +60,7 @@ class ImportCommandsTest {
     }
 
     @Test
-    void keepaliveds_new_file_is_printed_alone_if_it_has_vrrp() throws IOException {
+    void import_vrrp_prints_only_the_new_keepalived_file_and_needs_an_instance() throws IOException {
         assertThat(weir("import", "--vrrp", file("good", KEEPALIVED))).isZero();
         assertThat(out.toString())
                 .contains("vrrp_instance one", "weir_ready")

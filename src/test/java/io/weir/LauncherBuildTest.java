@@ -8,7 +8,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the source tree's launcher builds: the same from every tree, for everybody, and whose it is. */
+/** The launcher's build: reproducibility, file permissions and ownership. */
 class LauncherBuildTest {
 
     private static String bash(String script, Path directory) throws Exception {
@@ -19,7 +19,7 @@ class LauncherBuildTest {
     }
 
     @Test
-    void the_data_path_has_the_same_bytes_wherever_the_tree_stands(@TempDir Path directory) throws Exception {
+    void bpf_objects_do_not_depend_on_the_source_directory(@TempDir Path directory) throws Exception {
         String script = """
                 for ROOT in $1/one $1/another/place; do
                     mkdir -p $ROOT/bpf
@@ -33,9 +33,10 @@ class LauncherBuildTest {
         assertThat(bash(script, directory)).isEqualTo("same\n1\n");
     }
 
-    /** They compile programs for other kernels, and for cards. */
+    /** The scripts in src/test/kernels use these functions to compile the BPF programs. */
     @Test
-    void the_trials_on_other_kernels_find_all_that_they_call_of_the_launcher(@TempDir Path directory) throws Exception {
+    void the_launcher_defines_the_functions_that_the_kernel_test_scripts_call(@TempDir Path directory)
+            throws Exception {
         String script = """
                 bash -c '. src/launcher/host.sh; find_clang >/dev/null && missing_packages clang'
                 bash -c '. src/launcher/host.sh; . src/launcher/build.sh; type -t compile_bpf_directory test_class_path'
@@ -44,7 +45,7 @@ class LauncherBuildTest {
     }
 
     @Test
-    void without_clang_it_is_clang_that_is_missed(@TempDir Path directory) throws Exception {
+    void a_build_without_clang_names_the_package_to_install(@TempDir Path directory) throws Exception {
         String script = """
                 ROOT=$1 TARGET=$1/target
                 find_clang() { return 1; }
@@ -57,7 +58,7 @@ class LauncherBuildTest {
     }
 
     @Test
-    void only_clang_18_to_22_is_taken(@TempDir Path directory) throws Exception {
+    void only_clang_18_to_22_is_accepted(@TempDir Path directory) throws Exception {
         String script = """
                 for version in 14 17 18 22 23; do
                     printf '#!/bin/sh\\necho %s.1.0\\n' $version >$1/clang
@@ -72,7 +73,8 @@ class LauncherBuildTest {
     }
 
     @Test
-    void a_build_under_sudo_belongs_to_who_has_the_tree_even_if_it_fails(@TempDir Path directory) throws Exception {
+    void build_output_under_sudo_belongs_to_the_trees_owner_even_after_a_failure(@TempDir Path directory)
+            throws Exception {
         assumeTrue(LauncherTest.isRoot(), "only root can give files to others");
         String script = """
                 ROOT=$1 TARGET=$1/target SUDO_UID=1000 SUDO_GID=1000
@@ -84,7 +86,7 @@ class LauncherBuildTest {
     }
 
     @Test
-    void the_time_of_a_package_is_that_of_the_commit_whoever_has_the_tree(@TempDir Path directory) throws Exception {
+    void the_package_timestamp_is_the_commit_time_even_in_another_users_tree(@TempDir Path directory) throws Exception {
         assumeTrue(LauncherTest.isRoot(), "only root can give files to others");
         String script = COMMIT + """
                 unset SUDO_UID; export HOME=$1
@@ -96,7 +98,7 @@ class LauncherBuildTest {
     }
 
     @Test
-    void a_tree_without_git_has_its_own_time_in_the_clone_of_something_else(@TempDir Path directory) throws Exception {
+    void a_tree_inside_an_unrelated_repository_uses_its_own_file_time(@TempDir Path directory) throws Exception {
         String script = COMMIT + """
                 ROOT=$1/other/weir; commit $1/other; mkdir $ROOT
                 touch -d @1600000000 $ROOT/pom.xml
@@ -113,7 +115,7 @@ class LauncherBuildTest {
             """;
 
     @Test
-    void everybody_can_read_a_package_whatever_the_umask_and_the_name_of_who_made_it(@TempDir Path directory)
+    void package_files_are_world_readable_and_correct_for_any_umask_and_maintainer_name(@TempDir Path directory)
             throws Exception {
         String script = """
                 umask 077
@@ -126,6 +128,7 @@ class LauncherBuildTest {
                 find $1/root ! -perm -o=r
                 """;
         assertThat(bash(script, directory))
-                .isEqualTo("Maintainer: A/B & C <a@example.org>\nInstalled-Size: 8\n"); // 2 + 1 of files, 5 directories
+                .isEqualTo(
+                        "Maintainer: A/B & C <a@example.org>\nInstalled-Size: 8\n"); // KiB: files 2 + 1, directories 5
     }
 }

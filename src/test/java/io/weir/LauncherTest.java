@@ -27,7 +27,7 @@ class LauncherTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"CliTest,NodeComandsTest", "io.weir.cli.commands.CliTest NodeComandsTest#any", "NodeComands*"})
-    void a_test_that_is_not_there_is_an_error_that_names_near_ones(String names) throws Exception {
+    void an_unknown_test_class_is_an_error_that_suggests_similar_names(String names) throws Exception {
         List<String> command = new ArrayList<>(List.of("./weir", "test"));
         command.addAll(List.of(names.split(" ")));
         Ended ended = run(command);
@@ -51,7 +51,7 @@ class LauncherTest {
                 "Cli?est",
                 ""
             })
-    void names_and_patterns_of_tests_are_taken(String names) throws Exception {
+    void test_names_and_patterns_are_accepted(String names) throws Exception {
         Ended ended = run(List.of(
                 "bash",
                 "-c",
@@ -63,7 +63,7 @@ class LauncherTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"LC_ALL=C", "LANG=C LC_CTYPE=POSIX", "-u LANG -u LC_ALL"})
-    void files_have_the_same_names_in_every_locale(String locale, @TempDir Path java) throws Exception {
+    void java_runs_with_a_utf8_locale_if_the_locale_is_C_or_unset(String locale, @TempDir Path java) throws Exception {
         String script = """
                 mkdir -p $1/bin; printf '#!/bin/sh\\necho $LC_ALL\\n' >$1/bin/java; chmod +x $1/bin/java
                 JAVA_HOME=$1 TARGET=$1 JVM_OPTIONS=()
@@ -79,7 +79,7 @@ class LauncherTest {
     }
 
     @Test
-    void a_build_is_stale_when_a_source_is_newer_or_gone_and_not_before(@TempDir Path tree) throws Exception {
+    void a_build_is_stale_only_if_a_source_is_newer_or_deleted(@TempDir Path tree) throws Exception {
         String script = """
                 ROOT=$1 TARGET=$1/target
                 . src/launcher/build.sh
@@ -98,7 +98,7 @@ class LauncherTest {
     }
 
     @Test
-    void maven_finds_its_classes_of_the_last_build_but_no_resource(@TempDir Path tree) throws Exception {
+    void a_rebuild_keeps_old_classes_but_removes_old_resources(@TempDir Path tree) throws Exception {
         String script = """
                 ROOT=$1 TARGET=$1/target
                 . src/launcher/build.sh
@@ -113,7 +113,7 @@ class LauncherTest {
     }
 
     @Test
-    void the_java_of_JAVA_HOME_is_taken_when_it_is_new_enough(@TempDir Path homes) throws Exception {
+    void JAVA_HOME_is_used_only_if_its_version_is_new_enough(@TempDir Path homes) throws Exception {
         String script = """
                 TARGET=$1
                 . src/launcher/host.sh
@@ -132,8 +132,7 @@ class LauncherTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"whole", "of another sum", "cut off"})
-    void a_JDK_that_the_system_lacks_comes_from_its_vendor_if_it_is_whole(String state, @TempDir Path directory)
-            throws Exception {
+    void a_downloaded_JDK_is_installed_only_if_it_is_intact(String state, @TempDir Path directory) throws Exception {
         Path archive = directory.resolve("archive.tar.gz");
         run(List.of(
                 "bash",
@@ -183,7 +182,7 @@ class LauncherTest {
     }
 
     @Test
-    void what_a_linter_finds_is_a_failure(@TempDir Path tree) throws Exception {
+    void lint_fails_if_a_linter_reports_a_problem(@TempDir Path tree) throws Exception {
         for (String linter : List.of("shellcheck", "biome")) {
             Ended ended = lint(tree, linter + "() { [[ $1 == --version ]]; }");
             assertThat(ended.status()).as(ended.output()).isEqualTo(1);
@@ -191,7 +190,7 @@ class LauncherTest {
         }
     }
 
-    /** Lints a tree with linters that only say what they are asked. */
+    /** Lints a tree with fake linters that print their arguments. */
     private static Ended lint(Path tree, String replacement) throws Exception {
         String script = """
                 set -e
@@ -238,7 +237,8 @@ class LauncherTest {
                 "chown 65534 $ROOT                     | weir belongs to nobody",
                 "chmod 777 $1                          | belongs to root and has the mode 777"
             })
-    void root_runs_nothing_that_others_may_change(String change, String said, @TempDir Path tree) throws Exception {
+    void root_refuses_a_tree_that_other_users_can_modify(String change, String said, @TempDir Path tree)
+            throws Exception {
         assumeTrue(isRoot(), "only root can give files to others");
         Ended ended = checkTree(tree, change);
         assertThat(ended.status()).isEqualTo(1);
@@ -249,7 +249,7 @@ class LauncherTest {
     }
 
     @Test
-    void root_runs_its_own_tree_and_that_of_who_called_sudo(@TempDir Path tree) throws Exception {
+    void root_accepts_a_tree_owned_by_root_or_by_the_sudo_user(@TempDir Path tree) throws Exception {
         assumeTrue(isRoot(), "only root can give files to others");
         assertThat(checkTree(tree, "").output()).isEqualTo("built\n");
         String sudo = "chown -R 1000:1000 $ROOT; chmod -R g+w $ROOT; SUDO_UID=1000 SUDO_GID=1000";
@@ -257,13 +257,13 @@ class LauncherTest {
     }
 
     @Test
-    void root_runs_what_lies_where_only_root_can_go_whoever_has_it(@TempDir Path tree) throws Exception {
+    void root_accepts_any_tree_inside_a_root_only_directory(@TempDir Path tree) throws Exception {
         assumeTrue(isRoot(), "only root can give files to others");
         assertThat(checkTree(tree, "chown -R 1000:1000 $ROOT; chmod 700 $1").output())
                 .isEqualTo("built\n");
     }
 
-    /** The launcher is copied to a tree of another user, and stops there for want of the files that it reads next. */
+    /** The tree has only the launcher, so "No such file" shows that the ownership check passed. */
     @ParameterizedTest
     @CsvSource({"CI=true, No such file", "CI=, root does not run what others may change"})
     void root_runs_the_tree_of_any_owner_in_the_container_of_a_ci_runner(
@@ -277,7 +277,7 @@ class LauncherTest {
     }
 
     @Test
-    void a_build_that_belongs_to_another_user_is_made_anew(@TempDir Path tree) throws Exception {
+    void build_output_owned_by_another_user_is_discarded(@TempDir Path tree) throws Exception {
         assumeTrue(isRoot(), "only root can give files to others");
         assertThat(checkTree(tree, "chown 65534 $TARGET/lib/one.jar").output())
                 .startsWith("building anew what others could have changed: ")

@@ -14,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Starts through the Java API that are refused. */
+/** Cases in which the Java API refuses to start a node. */
 @KernelTest
 class LoadBalancerTest {
 
@@ -22,7 +22,7 @@ class LoadBalancerTest {
     private Path directory;
 
     @Test
-    void a_configuration_that_may_not_run_is_refused_before_anything_is_touched() {
+    void an_insecure_configuration_is_refused_before_any_pin_is_created() {
         Path pins = directory.resolve("pins");
         Desired open = ConfigFile.parse(
                 "{:proxies [] :settings {:pin-path \"" + pins
@@ -35,7 +35,7 @@ class LoadBalancerTest {
     }
 
     @Test
-    void a_second_one_on_the_same_pins_is_refused() {
+    void a_second_node_on_the_same_pin_path_is_refused() {
         Path pins = directory.resolve("pins");
         try (PinLock _ = PinLock.acquire(pins)) {
             assertThatThrownBy(() -> LoadBalancer.start(nothing(pins)))
@@ -46,7 +46,7 @@ class LoadBalancerTest {
     }
 
     @Test
-    void a_start_that_fails_lets_go_of_its_pins() {
+    void a_failed_start_releases_the_pin_lock() {
         Path pins = directory.resolve("pins");
         for (int start = 0; start < 2; start++) {
             assertThatThrownBy(() -> LoadBalancer.start(nothing(pins)))

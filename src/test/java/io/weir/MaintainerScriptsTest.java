@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The scripts of the Debian package, in a directory that stands for the host, with commands that only note how they were called. */
+/** The scripts of the Debian package, in a fake root directory, with stub commands that record their arguments. */
 class MaintainerScriptsTest {
 
     private static final String NOTE = "echo \"$(basename \"$0\") $*\" >>\"$CALLS\"\n";
@@ -105,14 +105,15 @@ class MaintainerScriptsTest {
         Files.createDirectories(host.resolve("sys/fs/bpf/weir/tables-0"));
         assertThat(run("postinst", Map.of("STATE", "active"), "configure", "0.1"))
                 .isZero();
-        assertThat(changes()).hasSize(2); // once with the capability that reading other tables takes
+        assertThat(changes()).hasSize(2); // one restart has the extra capability needed to read the old tables
         assertThat(key).hasContent("mine");
         assertThat(own.getParent().toFile().list()).containsExactly("own.conf");
     }
 
     @ParameterizedTest
     @CsvSource({"'no proxy, so nothing is forwarded', false", "'web on eth0 192.0.2.80:80', true"})
-    void a_first_installation_ends_nothing_that_another_weir_forwards(String served, boolean starts) throws Exception {
+    void a_first_installation_does_not_start_an_empty_configuration_over_a_running_data_path(
+            String served, boolean starts) throws Exception {
         Files.createFile(host.resolve("sys/fs/bpf/weir/links/tc-ingress@eth0"));
         command("weir", "echo \"weir.edn is valid: $SERVED\"\n");
         assertThat(run("postinst", Map.of("STATE", "inactive", "SERVED", served), "configure"))
@@ -123,7 +124,7 @@ class MaintainerScriptsTest {
     }
 
     @Test
-    void nor_what_it_forwards_by_filters_that_have_no_pins() throws Exception {
+    void a_first_installation_also_detects_a_data_path_attached_by_unpinned_filters() throws Exception {
         Path records = Files.createDirectories(host.resolve("run/weir/data-paths"));
         String name = host.resolve("sys/fs/bpf/weir").toString().substring(1).replace("/", "%2f");
         Files.writeString(records.resolve(name), "namespace\t1\t\ninterface\teth0\t2\n");
@@ -144,7 +145,7 @@ class MaintainerScriptsTest {
     }
 
     @Test
-    void a_purge_leaves_the_weir_of_such_a_unit_alone() throws Exception {
+    void a_purge_leaves_another_weir_installation_alone() throws Exception {
         Path unit = Files.createDirectories(host.resolve("etc/systemd/system")).resolve("weir.service");
         Files.writeString(unit, "[Service]\nExecStart=/opt/weir/weir run\n");
         Path keyring = Files.createFile(host.resolve("etc/weir/keyring"));
@@ -157,7 +158,7 @@ class MaintainerScriptsTest {
 
     @ParameterizedTest
     @CsvSource({"'', true", "';; ', false"})
-    void a_removal_takes_off_the_pin_path_that_the_file_names_but_not_in_a_comment(String before, boolean isTaken)
+    void a_removal_detaches_the_configured_pin_path_unless_it_is_commented_out(String before, boolean isTaken)
             throws Exception {
         Path pins =
                 Files.createDirectories(host.resolve("sys/fs/bpf/other/links")).getParent();

@@ -42,7 +42,7 @@ final class ManualTest {
     }
 
     @Test
-    void each_page_stands_in_the_readme() throws IOException {
+    void the_readme_links_to_every_page() throws IOException {
         String readme = text(Path.of("README.md"));
         assertThat(pages().filter(page -> page.startsWith("docs")))
                 .isNotEmpty()
@@ -76,7 +76,7 @@ final class ManualTest {
                 "troubleshooting",
                 "upgrading"
             })
-    void a_guide_fits_two_screens(String guide) {
+    void a_guide_has_at_most_100_lines(String guide) {
         assertThat(text(Path.of("docs", guide + ".md")).lines()).hasSizeLessThanOrEqualTo(100);
     }
 

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The package's script that leads the access log's default path to /var/log/weir. */
+/** The package's script that redirects the access log's default path to /var/log/weir. */
 class MoveLogsTest {
 
     @TempDir
@@ -32,7 +32,7 @@ class MoveLogsTest {
     }
 
     @Test
-    void earlier_files_move_and_replace_none_and_the_former_path_leads_to_them() throws Exception {
+    void old_logs_move_without_overwriting_and_the_old_path_still_reaches_them() throws Exception {
         Files.createDirectory(former);
         Files.writeString(former.resolve("access.log"), "today");
         Files.writeString(former.resolve("access.log.1"), "yesterday");
@@ -46,7 +46,7 @@ class MoveLogsTest {
     }
 
     @Test
-    void a_link_of_the_operator_stays(@TempDir Path elsewhere) throws Exception {
+    void an_existing_symlink_is_kept(@TempDir Path elsewhere) throws Exception {
         Files.createSymbolicLink(former, elsewhere);
         start();
         assertThat(Files.readSymbolicLink(former)).isEqualTo(elsewhere);

@@ -17,7 +17,7 @@ class OutputTest {
     }
 
     @Test
-    void a_reader_that_has_left_is_none() throws Exception {
+    void a_closed_pipe_is_not_a_failure() throws Exception {
         try (Program weir = Program.start(List.of("bash", "-o", "pipefail", "-c", "\"$@\" | true", "-"), "--version")) {
             assertThat(weir.exitCode()).isZero();
             assertThat(weir.output()).isEmpty();

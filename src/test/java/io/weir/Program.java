@@ -11,7 +11,7 @@ import java.util.concurrent.TimeoutException;
 /** The program in its own process, as an operator starts it. */
 final class Program implements AutoCloseable {
 
-    /** Only a process that hangs takes this long, also on a busy machine. */
+    /** A generous timeout: even on a busy machine, only a hung process reaches it. */
     private static final int DEADLINE_SECONDS = 300;
 
     private final Process process;

@@ -33,7 +33,7 @@ class ProgramApiTest {
     }
 
     @Test
-    void an_earlier_implementation_of_proxies_refuses_to_tell_routes() {
+    void subscribe_routes_is_unsupported_by_default_in_older_implementations() {
         Proxies earlier = (Proxies) Proxy.newProxyInstance(
                 Proxies.class.getClassLoader(), new Class<?>[] {Proxies.class}, InvocationHandler::invokeDefault);
 

@@ -29,7 +29,7 @@ class ProgramLabTest {
     private Path directory;
 
     @BeforeEach
-    void a_host_with_one_cable() throws Exception {
+    void create_a_namespace_with_one_interface() throws Exception {
         execute("ip netns add " + NAMESPACE);
         execute("ip -n " + NAMESPACE + " link add front type veth peer name far");
         execute("ip -n " + NAMESPACE + " link set front up");
@@ -46,7 +46,7 @@ class ProgramLabTest {
     }
 
     @Test
-    void without_privilege_it_says_what_is_missing_and_ends_with_4() throws Exception {
+    void run_without_privileges_names_the_missing_capabilities_and_exits_with_4() throws Exception {
         try (Program program = Program.start(
                 List.of("setpriv", "--bounding-set", "-all", "--inh-caps", "-all"), "run", "-c", config("front", ""))) {
             assertThat(program.exitCode()).isEqualTo(4);
@@ -58,7 +58,7 @@ class ProgramLabTest {
     }
 
     @Test
-    void an_interface_that_is_not_there_is_named_and_nothing_stays() throws Exception {
+    void run_names_a_missing_interface_and_leaves_no_pins() throws Exception {
         try (Program program = weir("run", "-c", config("eth77", ""))) {
             assertThat(program.exitCode()).isEqualTo(1);
             assertThat(program.output()).contains("weir: ").contains("eth77").doesNotContain("\tat ");
@@ -67,7 +67,7 @@ class ProgramLabTest {
     }
 
     @Test
-    void a_pin_path_that_is_no_bpffs_is_refused() throws Exception {
+    void a_pin_path_outside_bpffs_is_refused() throws Exception {
         Path file = Path.of(config("front", ""));
         String elsewhere = directory.resolve("pins").toString();
         Files.writeString(file, Files.readString(file).replace(PINS.toString(), elsewhere));
@@ -78,7 +78,7 @@ class ProgramLabTest {
     }
 
     @Test
-    void a_second_one_on_the_same_pins_is_refused() throws Exception {
+    void a_second_node_on_the_same_pin_path_is_refused() throws Exception {
         try (Program first = weir("run", "-c", config("front", "")).awaitOutput(" ready: ");
                 Program second = weir("run", "-c", config("front", ""))) {
             assertThat(second.exitCode()).isEqualTo(1);
@@ -88,7 +88,7 @@ class ProgramLabTest {
     }
 
     @Test
-    void a_second_one_on_the_same_interfaces_says_once_what_holds_them() throws Exception {
+    void a_second_node_on_the_same_interfaces_fails_with_one_line_that_names_the_first() throws Exception {
         execute("ip -n " + NAMESPACE + " link add back type veth peer name behind");
         execute("ip -n " + NAMESPACE + " link set back up");
         execute("ip -n " + NAMESPACE + " link set behind up");
@@ -111,7 +111,7 @@ class ProgramLabTest {
     }
 
     @Test
-    void sigterm_leaves_the_data_path_and_detach_takes_it_off() throws Exception {
+    void the_data_path_survives_sigterm_until_detach() throws Exception {
         try (Program program = weir("run", "-c", config("front", "")).awaitOutput(" ready: ")) {
             program.signal("HUP");
             program.awaitOutput("reload (SIGHUP): nothing has changed");
@@ -142,9 +142,9 @@ class ProgramLabTest {
         }
     }
 
-    /** Their pin path is the default one: here, like /run/weir, in a file system that ends with the process. */
+    /** Flags imply the default pin path, so the test mounts private file systems there and on /run/weir. */
     @Test
-    void flags_in_the_place_of_a_file_run_one_proxy() throws Exception {
+    void flags_run_one_proxy_without_a_file() throws Exception {
         List<String> apart = List.of(
                 "nsenter",
                 "--net=/run/netns/" + NAMESPACE,
@@ -187,7 +187,7 @@ class ProgramLabTest {
     }
 
     @Test
-    void reload_waits_for_the_node_and_check_says_before_what_it_would_change() throws Exception {
+    void check_diff_previews_a_change_and_reload_reports_the_nodes_result() throws Exception {
         String file = config("front", "");
         assertThat(end("reload", "--pin-path", PINS.toString()))
                 .startsWith("3 ")
@@ -223,7 +223,7 @@ class ProgramLabTest {
     }
 
     @Test
-    void sigterm_takes_the_data_path_off_when_the_settings_say_so() throws Exception {
+    void sigterm_detaches_the_data_path_with_on_stop_detach() throws Exception {
         try (Program program =
                 weir("run", "-c", config("front", ":on-stop :detach")).awaitOutput(" ready: ")) {
             assertThat(PINS).isDirectory();
@@ -235,7 +235,7 @@ class ProgramLabTest {
     }
 
     @Test
-    void a_data_path_that_this_user_may_not_read_is_named_with_the_command_that_hands_it_over() throws Exception {
+    void the_error_for_unreadable_pins_suggests_chown() throws Exception {
         Path set = Files.createDirectories(PINS.resolve("0123456789ab"));
         Files.setPosixFilePermissions(set, Set.of());
         String withoutOverride = "--bounding-set=-all,+bpf,+net_admin,+perfmon";
@@ -252,7 +252,7 @@ class ProgramLabTest {
     }
 
     @Test
-    void three_capabilities_are_enough_to_run_and_to_take_another_table_size() throws Exception {
+    void three_capabilities_are_enough_to_run_and_to_resize_the_tables() throws Exception {
         for (int connections : new int[] {1000, 2000}) {
             try (Program program = Program.start(
                             List.of(

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RefusedReloadTest extends ReloadFixture {
 
     @Test
-    void a_bad_file_changes_nothing_and_says_all_that_is_wrong_with_path_and_line() {
+    void an_invalid_file_changes_nothing_and_each_error_has_its_path_and_line() {
         Snapshot before = snapshot();
         write(WEB.replaceFirst(":weight 50", ":weight 70000"), ":udp-timeout-sec 0 :max-conections 5");
 
@@ -56,7 +56,7 @@ class RefusedReloadTest extends ReloadFixture {
                 "settings.dns-cache-path  | :dns-cache-path \"/var/cache/names\"",
                 "settings.admin-api.enabled | :admin-api {:enabled true}"
             })
-    void what_needs_a_restart_is_refused_by_name_and_nothing_else_of_the_file_is_taken(String path, String setting) {
+    void a_setting_that_needs_a_restart_is_named_and_the_whole_reload_is_refused(String path, String setting) {
         write(WEB, ":udp-timeout-sec 20 " + setting);
 
         assertThatThrownBy(this::reload)
@@ -68,7 +68,7 @@ class RefusedReloadTest extends ReloadFixture {
     }
 
     @Test
-    void a_new_name_that_nobody_knows_is_refused_where_it_stands() {
+    void a_new_unresolvable_host_name_is_refused_with_its_line() {
         write(WEB + """
                 {:name "named" :listen {:interfaces ["eth0"] :port 81}
                  :default-target {:host "nowhere.example" :port 80}}""", "");
@@ -94,7 +94,7 @@ class RefusedReloadTest extends ReloadFixture {
     }
 
     @Test
-    void what_the_data_path_refuses_is_taken_back_with_all_else() throws Exception {
+    void a_reload_that_the_data_path_refuses_is_rolled_back_completely() throws Exception {
         int port = freePort();
         write(WEB.replaceAll("10.0.0.2", "10.0.0.3"), ":metrics {:enabled true :port " + port + "}");
         dataplane.refuses = _ -> true;
@@ -106,7 +106,7 @@ class RefusedReloadTest extends ReloadFixture {
         assertThat(snapshot().settings().orElseThrow().control().metrics().enabled())
                 .isFalse();
         assertThat(opened).hasSize(1);
-        new java.net.ServerSocket(port).close(); // nobody listens
+        new java.net.ServerSocket(port).close(); // fails if the port is still in use
         assertThat(count(ReloadCounts.Result.FAILED)).isEqualTo("1");
         dataplane.refuses = _ -> false;
 
@@ -115,7 +115,7 @@ class RefusedReloadTest extends ReloadFixture {
     }
 
     @Test
-    void keys_for_peers_that_are_no_good_refuse_it_and_good_ones_are_taken_when_all_else_is_done() {
+    void a_reload_applies_a_valid_keyring_and_fails_on_an_invalid_one() {
         List<String> taken = new ArrayList<>();
         keys = () -> new ClusterReload(Optional.empty(), () -> taken.add("keys"));
         reload();

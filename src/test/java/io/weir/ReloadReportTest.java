@@ -18,11 +18,11 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Who learns of a reload: systemd, the readers of its record, and subscribers. */
+/** How a reload is reported to systemd, in the reload record, and to subscribers. */
 class ReloadReportTest extends ReloadFixture {
 
     @Test
-    void systemd_can_be_told_the_new_status_before_the_caller_learns_the_result() {
+    void the_status_for_systemd_is_updated_before_the_result_is_recorded() {
         List<String> told = new ArrayList<>();
         ended = () -> {
             assertThat(ReloadRecord.read(directory.resolve("record")).flatMap(ReloadRecord.Entry::result))
@@ -38,7 +38,7 @@ class ReloadReportTest extends ReloadFixture {
     }
 
     @Test
-    void the_record_tells_whoever_asks_how_the_last_one_ended() {
+    void the_record_has_the_result_of_the_last_reload() {
         Path record = directory.resolve("record");
         assertThat(ReloadRecord.read(record)).isEmpty();
         reload();
@@ -55,7 +55,7 @@ class ReloadReportTest extends ReloadFixture {
     }
 
     @Test
-    void the_record_keeps_changes_and_what_runs_now() {
+    void the_record_has_the_changes_and_the_running_configuration() {
         Path record = directory.resolve("record");
         write(WEB, ":udp-timeout-sec 20 :reply-interfaces [\"eth0\"]");
 
@@ -66,7 +66,7 @@ class ReloadReportTest extends ReloadFixture {
     }
 
     @Test
-    void the_routes_that_a_reload_changes_are_told_together_and_no_others() {
+    void subscribers_get_the_changed_routes_of_a_reload_in_one_batch() {
         String one = "{:ip \"10.0.0.1\" :port 1 :weight 50 :health-check {:type :http :path \"/\"}}";
         String two = one.replace(":port 1", ":port 2");
         String routed = WEB.replace(":default-target", """

@@ -37,7 +37,7 @@ class ReloadTest extends ReloadFixture {
     }
 
     @Test
-    void what_has_changed_is_said_value_by_value_and_is_in_the_data_path() {
+    void a_reload_lists_and_applies_each_changed_value() {
         write(WEB.replaceAll(":weight 50", ":weight 30").replaceFirst("30", "70"), ":udp-timeout-sec 20");
 
         assertThat(lines())
@@ -54,7 +54,7 @@ class ReloadTest extends ReloadFixture {
     }
 
     @Test
-    void a_rate_limit_of_the_file_is_in_the_data_path_and_a_wrong_one_changes_nothing() {
+    void a_valid_rate_limit_is_applied_and_an_invalid_one_changes_nothing() {
         write(WEB, ":rate-limits {:per-source {:requests-per-sec 10 :burst 20}}");
 
         assertThat(lines()).singleElement().asString().startsWith("settings.rate-limits");
@@ -82,7 +82,7 @@ class ReloadTest extends ReloadFixture {
     }
 
     @Test
-    void the_metrics_go_where_the_file_says_and_stay_when_that_port_is_taken() throws Exception {
+    void a_reload_moves_the_metrics_endpoint_unless_the_new_port_is_in_use() throws Exception {
         int first = freePort();
         write(WEB, ":metrics {:enabled true :port " + first + "}");
         reload();
@@ -101,11 +101,11 @@ class ReloadTest extends ReloadFixture {
 
         write(WEB, "");
         reload();
-        new java.net.ServerSocket(first).close(); // nobody listens
+        new java.net.ServerSocket(first).close(); // fails if the port is still in use
     }
 
     @Test
-    void what_was_changed_beside_the_file_is_undone_and_said_but_drains_and_declared_health_stay() {
+    void a_reload_reverts_api_changes_but_keeps_drains_and_forced_health() {
         ProxyTarget drained = new ProxyTarget("web", Endpoint.parse("10.0.0.1:8080"));
         operations
                 .proxies()
@@ -130,7 +130,7 @@ class ReloadTest extends ReloadFixture {
     }
 
     @Test
-    void a_flag_holds_whatever_the_file_says() {
+    void the_stats_flag_overrides_the_file() {
         operations.enableStatistics(true);
 
         assertThat(reload.run("test", new ConfigSource(file, true)::read)).isEmpty();
@@ -139,7 +139,7 @@ class ReloadTest extends ReloadFixture {
     }
 
     @Test
-    void a_caller_of_the_admin_api_changes_all_but_the_files_of_this_host() {
+    void the_admin_api_can_change_settings_but_not_file_paths() {
         Path log = directory.resolve("other.log");
 
         assertThat(admin().sent(web(Map.of()), false).changes()).isEmpty();
@@ -172,7 +172,7 @@ class ReloadTest extends ReloadFixture {
     }
 
     @Test
-    void other_keys_for_peers_are_a_change() {
+    void a_changed_keyring_is_reported_as_a_change() {
         reload();
         Change other = new Change("settings.cluster.keyring", Optional.of("1"), Optional.of("1, 2"), false);
         keys = () -> new ClusterReload(Optional.of(other), () -> {});

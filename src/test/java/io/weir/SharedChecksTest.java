@@ -99,7 +99,7 @@ class SharedChecksTest {
             return probes.standings().keySet();
         }
 
-        boolean says(HealthTrack.Status status) {
+        boolean reports(HealthTrack.Status status) {
             List<TargetHealth> all = operations.health().list();
             return all.size() == TARGETS && all.stream().allMatch(target -> target.status() == status);
         }
@@ -147,13 +147,13 @@ class SharedChecksTest {
     }
 
     @Test
-    void a_target_is_checked_by_two_while_it_is_well_and_by_all_while_it_fails_or_when_one_has_died() throws Exception {
+    void two_nodes_check_a_healthy_target_even_after_a_node_dies_and_all_check_a_failing_one() throws Exception {
         Await.until("all know that all are well", () -> all(HealthTrack.Status.HEALTHY));
         Await.until(
                 "each target is checked by two of three",
                 () -> isCheckedByTwo()
                         && nodes.stream().allMatch(node -> node.checked().size() < TARGETS));
-        whoDoesNotCheckATargetSaysWhoDoesAndChecksItWhenAsked();
+        assertNonCheckingNodeNamesTheCheckersAndChecksOnRequest();
         int port = servers.listener.getLocalPort();
         servers.close();
         Await.until("all know that none answers", () -> all(HealthTrack.Status.UNHEALTHY));
@@ -168,7 +168,7 @@ class SharedChecksTest {
         Node dead = nodes.removeLast();
         dead.close();
         Await.until("the other two check all", this::isCheckedByTwo);
-        assertThat(nodes).allMatch(node -> node.says(HealthTrack.Status.HEALTHY));
+        assertThat(nodes).allMatch(node -> node.reports(HealthTrack.Status.HEALTHY));
     }
 
     private boolean isCheckedByTwo() {
@@ -179,10 +179,10 @@ class SharedChecksTest {
     }
 
     private boolean all(HealthTrack.Status status) {
-        return nodes.stream().allMatch(node -> node.says(status));
+        return nodes.stream().allMatch(node -> node.reports(status));
     }
 
-    private void whoDoesNotCheckATargetSaysWhoDoesAndChecksItWhenAsked() throws Exception {
+    private void assertNonCheckingNodeNamesTheCheckersAndChecksOnRequest() throws Exception {
         Operations operations = nodes.getFirst().operations;
         TargetHealth elsewhere = operations.health().list().stream()
                 .filter(target -> target.checks().isEmpty())

@@ -190,7 +190,7 @@ class SwitchoverTest {
     }
 
     @Test
-    void a_file_that_cannot_be_read_does_not_use_up_the_token() {
+    void an_unreadable_file_does_not_consume_the_join_token() {
         List<Object> tokens = new ArrayList<>();
         services = with("join", arguments -> tokens.add(arguments[1]));
         assertThat(setup("--from", etc.resolve("none.cfg").toString(), "--join", "192.0.2.252", "--token", "00"))
@@ -312,7 +312,7 @@ class SwitchoverTest {
         };
     }
 
-    /** Without the places in the file, which change. */
+    /** keepalived's warnings, without line numbers because setup moves the lines. */
     private List<String> complaints() {
         return Run.shell("keepalived --config-test -f " + keepalived + " 2>&1 || true")
                 .lines()

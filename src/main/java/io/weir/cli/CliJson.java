@@ -24,7 +24,7 @@ public final class CliJson {
         try {
             return MAPPER.writeValueAsString(view);
         } catch (JsonProcessingException e) {
-            throw new IllegalArgumentException("a view that is no JSON: " + view, e);
+            throw new IllegalArgumentException("cannot write as JSON: " + view, e);
         }
     }
 

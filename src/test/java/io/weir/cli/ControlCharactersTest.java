@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class ControlCharactersTest {
 
     @Test
-    void a_table_shows_nothing_that_a_terminal_obeys() {
+    void table_cells_have_their_control_characters_replaced() {
         Table table = new Table("TARGET", "ERROR");
         table.row("10.0.0.1:80", "\u001b[2Jgone\nanother row\u009b1m");
 
@@ -17,7 +17,7 @@ class ControlCharactersTest {
     }
 
     @Test
-    void a_message_keeps_its_lines() {
+    void messages_keep_line_feeds_and_tabs() {
         assertThat(ControlCharacters.replaceInLines("one\n\ttwo\u0007")).isEqualTo("one\n\ttwo\ufffd");
     }
 }

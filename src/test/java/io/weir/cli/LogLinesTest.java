@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 class LogLinesTest {
 
     @Test
-    void only_the_stream_that_systemd_names_is_the_journal(@TempDir Path directory) throws Exception {
+    void stderr_is_the_journal_only_if_it_matches_JOURNAL_STREAM(@TempDir Path directory) throws Exception {
         Path stream = Files.createFile(directory.resolve("stream"));
         Path other = Files.createFile(directory.resolve("other"));
         String name = Files.getAttribute(stream, "unix:dev") + ":" + Files.getAttribute(stream, "unix:ino");
@@ -23,22 +23,22 @@ class LogLinesTest {
     }
 
     @Test
-    void levels_have_the_numbers_of_syslog() {
+    void log_levels_map_to_syslog_priorities() {
         assertThat(LogLines.priority(Level.ERROR)).isEqualTo("<3>");
         assertThat(LogLines.priority(Level.WARN)).isEqualTo("<4>");
         assertThat(LogLines.priority(Level.INFO)).isEqualTo("<6>");
         assertThat(LogLines.priority(Level.DEBUG)).isEqualTo("<7>");
     }
 
-    /** systemd takes each line for a message of its own. */
+    /** The journal treats each line as a separate message. */
     @Test
-    void each_line_for_the_journal_has_the_level_of_its_event() {
+    void every_line_of_a_journal_message_gets_the_priority_prefix() {
         assertThat(LogLines.withPriority(Level.WARN, "refused: EACCES\n  R1 is no pointer\n\n  processed 3\n"))
                 .isEqualTo("<4>refused: EACCES\n<4>  R1 is no pointer\n\n<4>  processed 3\n");
     }
 
     @Test
-    void an_event_stands_behind_time_and_level_and_has_its_stack_trace_only_if_that_is_asked_for() {
+    void log_lines_begin_with_time_and_level_and_have_stack_traces_only_on_request() {
         LoggingEvent event = new LoggingEvent(
                 "",
                 new LoggerContext().getLogger("any"),

@@ -27,7 +27,7 @@ class LogSetupTest {
     private Path directory;
 
     @Test
-    void weir_says_what_happens_and_libraries_only_what_goes_wrong() {
+    void weir_logs_at_info_level_and_libraries_at_warn_level() {
         assertThat(logged().stream().map(line -> line.replaceFirst("^[0-9:.]{12} ", "")))
                 .containsExactly("INFO  attached", "WARN  another library");
     }
@@ -40,13 +40,13 @@ class LogSetupTest {
     }
 
     @Test
-    void a_program_keeps_the_file_on_its_class_path() throws Exception {
+    void a_logback_xml_on_the_class_path_takes_precedence() throws Exception {
         Files.writeString(directory.resolve("logback.xml"), OWN);
         assertThat(logged()).containsExactly("own a dead peer");
     }
 
     @Test
-    void a_program_keeps_the_file_that_it_names() throws Exception {
+    void a_logback_file_named_by_a_property_takes_precedence() throws Exception {
         Path named = Files.writeString(directory.resolve("named.xml"), OWN);
         assertThat(logged("-Dlogback.configurationFile=" + named)).containsExactly("own a dead peer");
     }

@@ -67,8 +67,9 @@ public record NodeAddress(
                 file.map(NodeLocation::pinPath),
                 api.filter(settings -> named.isEmpty() && !settings.enabled())
                         .flatMap(_ -> config)
-                        .map(path -> path + " switches no admin API on: set :admin-api {:enabled true} under :settings,"
-                                + " or name a node with --url"),
+                        .map(path ->
+                                path + " does not enable the admin API: set :admin-api {:enabled true} under :settings,"
+                                        + " or name a node with --url"),
                 named.isPresent());
     }
 
@@ -113,7 +114,7 @@ public record NodeAddress(
             // reported below
         }
         throw CommandFailure.usage("'" + text.replaceFirst("//.*@", "//")
-                + "' is no address of an admin API: write it as http://127.0.0.1:8081");
+                + "' is not an admin API address: write it as http://127.0.0.1:8081");
     }
 
     private static URI url(AdminApi api) {

@@ -228,7 +228,7 @@ public final class NodeClient {
         }
         ReadyView ready = ViewReader.read(parsed(response), ReadyView.class);
         if (!ready.ready()) {
-            throw notWeir("it does not say whether it is ready");
+            throw notWeir("its response has no readiness");
         }
         return ready;
     }
@@ -343,7 +343,7 @@ public final class NodeClient {
     private CommandFailure notWeir(String why) {
         return new CommandFailure(
                 ExitCode.UNREACHABLE,
-                "what answers at " + address.url() + " is no weir (" + why + "): name the node with --url or -c");
+                "the server at " + address.url() + " is not a Weir node (" + why + "): name the node with --url or -c");
     }
 
     private CommandFailure refusal(Response response) {
@@ -354,7 +354,7 @@ public final class NodeClient {
                 new CommandFailure(
                         ExitCode.UNSUPPORTED,
                         "the node at " + address.url() + " wants "
-                                + (address.key().isPresent() ? "another key than the one it was shown" : "a key")
+                                + (address.key().isPresent() ? "a different key" : "a key")
                                 + ": name its file with --key-file, or its configuration with -c");
             case 403 ->
                 new CommandFailure(ExitCode.UNSUPPORTED, "the node at " + address.url() + " refuses: " + message);

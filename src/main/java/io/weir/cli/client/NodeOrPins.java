@@ -68,7 +68,7 @@ public final class NodeOrPins {
         if (pins != null) {
             if (!node.given().isEmpty()) {
                 throw CommandFailure.usage(node.given().getFirst()
-                        + " and --pin-path cannot go together: with --pin-path no node is asked");
+                        + " and --pin-path cannot be combined: with --pin-path no node is asked");
             }
             if (!checksFile) {
                 PinOptions.requireSame(pins, node.givenConfig(), services, note);
@@ -89,8 +89,8 @@ public final class NodeOrPins {
     private static <T> T readPins(Path path, CommandFailure failed, Function<Path, T> ofPins, Consumer<String> note) {
         try {
             T read = ofPins.apply(path);
-            note.accept("no node answers; this is what the data path under " + path + " says (" + failed.getMessage()
-                    + ")");
+            note.accept(
+                    "no node answers; showing the data path under " + path + " instead (" + failed.getMessage() + ")");
             return read;
         } catch (CommandFailure neither) {
             throw neither.exitCode() == ExitCode.UNREACHABLE

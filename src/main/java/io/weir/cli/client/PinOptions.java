@@ -66,7 +66,7 @@ public final class PinOptions {
         errors.forEach(note);
         refuseIf(
                 !errors.isEmpty() && pins.equals(Settings.DEFAULT.pinPath()),
-                config + " does not tell which data path is meant: name it, as in --pin-path " + pins);
+                config + " has errors, so its pin path is unknown: name it, as in --pin-path " + pins);
         return pins;
     }
 }

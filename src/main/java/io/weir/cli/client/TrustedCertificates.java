@@ -60,7 +60,7 @@ final class TrustedCertificates {
         List<X509Certificate> certificates =
                 PemFile.of(Files.readAllBytes(file)).certificates();
         if (certificates.isEmpty()) {
-            throw new CertificateException("it holds none");
+            throw new CertificateException("the file has no certificate");
         }
         return certificates;
     }

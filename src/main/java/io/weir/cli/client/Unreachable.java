@@ -36,10 +36,11 @@ final class Unreachable {
             case ConnectTimeoutException _ ->
                 "no answer within " + NodeClient.CONNECT_TIMEOUT.toSeconds() + " s; is the host up?";
             case SocketTimeoutException _ ->
-                "it took the connection, and did not answer within " + NodeClient.ANSWER_TIMEOUT.toSeconds() + " s";
-            case UnknownHostException _ -> "no address is known for its name";
+                "it accepted the connection, but did not respond within " + NodeClient.ANSWER_TIMEOUT.toSeconds()
+                        + " s";
+            case UnknownHostException _ -> "its host name does not resolve";
             case ConnectException _ ->
-                "connection refused; does 'weir run' run there with :admin-api {:enabled true}? --url or -c name another one";
+                "connection refused; is a node running there with :admin-api {:enabled true}? --url or -c select another node";
             case SSLException refused
             when refused.getCause() instanceof CertificateException ->
                 "its certificate is not trusted (" + innermost(refused).getMessage() + "); "
@@ -48,8 +49,7 @@ final class Unreachable {
                                 : "name its authority with --ca-file");
             case SSLException _ ->
                 "the TLS handshake failed (" + failed.getMessage() + "); an admin API without :tls needs http://";
-            default ->
-                failed.getMessage() + "; is that the address of an admin API, and does one with :tls have https://?";
+            default -> failed.getMessage() + "; check that this is an admin API, and use https:// if it has :tls";
         };
     }
 

@@ -47,7 +47,7 @@ final class CheckCommand extends PrintingCommand {
     public Integer call() {
         if (!diff && (isJson() || !source.given().isEmpty())) {
             String option = isJson() ? "--json" : source.given().getFirst();
-            throw CommandFailure.usage(option + " goes with --diff");
+            throw CommandFailure.usage(option + " requires --diff");
         }
         source.config(file);
         Path config = source.config(services()).orElse(RunOptions.DEFAULT_CONFIG);

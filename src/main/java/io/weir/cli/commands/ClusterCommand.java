@@ -93,7 +93,7 @@ final class ClusterCommand extends NodeCommand {
                 .collect(Collectors.joining(", "));
         out().println(name.apply(cluster.nodeId().orElse("")) + " at "
                 + cluster.address().orElse("") + ", " + states + " in the cluster");
-        String role = cluster.status().equals("stood-back") ? "it takes no part: " : "alone: ";
+        String role = cluster.status().equals("stood-back") ? "not taking part: " : "alone: ";
         cluster.trouble().ifPresent(trouble -> out().println(role + trouble));
         cluster.behind().ifPresent(behind -> out().println("not ready: " + behind));
         if (cluster.insecure()) {
@@ -106,7 +106,7 @@ final class ClusterCommand extends NodeCommand {
                     + "; upgrade them, then write :require-forward-secrecy true");
         }
         connections(cluster.sync(), name).printSection(out());
-        Table refused = new Table("REFUSED OF PEERS", "COUNT");
+        Table refused = new Table("REFUSED FROM PEERS", "COUNT");
         cluster.refused().entrySet().stream()
                 .filter(reason -> reason.getValue() > 0)
                 .forEach(reason -> refused.row(reason.getKey(), reason.getValue()));
@@ -154,7 +154,8 @@ final class ClusterCommand extends NodeCommand {
 
     private int invite(NodeClient node) {
         show(node.post("cluster/invite"), InvitationView.class, invitation -> out().println(invitation.command()));
-        note("run this on the new node within ten minutes; it works once, and whoever has it gets the cluster's key");
+        note(
+                "run this on the new node within ten minutes; it works once, and anyone who has it gets the cluster's key");
         return ExitCode.DONE;
     }
 }

@@ -84,20 +84,19 @@ final class ConnectionsCommand extends PrintingCommand {
         refuseIf(limit != null && limit < 1, "--limit is 1 or more, not " + limit);
         refuseIf(
                 failed && (delete || source.given().contains("--pin-path")),
-                "--failed asks a node, and goes neither with --delete nor with --pin-path");
-        refuseIf(!delete && (all || yes), (all ? "--all" : "--yes") + " goes with --delete");
+                "--failed needs a node, and cannot be combined with --delete or --pin-path");
+        refuseIf(!delete && (all || yes), (all ? "--all" : "--yes") + " requires --delete");
         refuseIf(
-                delete && limit != null,
-                "--limit and --delete cannot go together: all connections that agree are ended");
+                delete && limit != null, "--limit and --delete cannot be combined: all matching connections are ended");
         refuseIf(
                 delete && source.given().contains("--pin-path"),
-                "--pin-path and --delete cannot go together: only a node ends connections");
+                "--pin-path and --delete cannot be combined: only a node ends connections");
     }
 
     private int delete() {
         Map<String, Optional<String>> query = wanted.query();
         boolean isFiltered = query.values().stream().anyMatch(Optional::isPresent);
-        refuseIf(isFiltered && all, "--all ends every connection: leave it out, or the options that choose some");
+        refuseIf(isFiltered && all, "--all ends every connection: remove either --all or the filter options");
         refuseIf(!isFiltered && !all, "choose connections, such as with --target, or end every one with --all");
         return source.read(
                 services(), node -> delete(node, query), needsNode("only a node ends connections"), this::note);
@@ -128,7 +127,7 @@ final class ConnectionsCommand extends PrintingCommand {
         out().flush();
         String connections = Plural.of(count, "connection");
         String withoutTerminal = "nothing was ended: " + connections
-                + " would end, and without a terminal nobody can be asked; --yes ends them without a question";
+                + " would end, but there is no terminal to confirm on; --yes ends them without a question";
         Optional<String> answer = services().ask("End " + connections + "? [y/N] ");
         return answer.orElseThrow(() -> CommandFailure.usage(withoutTerminal))
                 .strip()
@@ -185,7 +184,7 @@ final class ConnectionsCommand extends PrintingCommand {
             }
             throw new CommandFailure(
                     ExitCode.FAILED,
-                    "the list broke off after " + Plural.of(printer.printed(), "connection") + ": "
+                    "the list was interrupted after " + Plural.of(printer.printed(), "connection") + ": "
                             + broken.getMessage(),
                     broken);
         }

@@ -125,7 +125,7 @@ final class DrainCommand extends NodeCommand {
                 Thread.sleep(POLL_INTERVAL);
             } catch (InterruptedException interrupted) {
                 Thread.currentThread().interrupt();
-                throw new CommandFailure(ExitCode.FAILED, "interrupted; the drain goes on", interrupted);
+                throw new CommandFailure(ExitCode.FAILED, "interrupted; the drain continues", interrupted);
             }
             try {
                 now = drains(node);
@@ -145,6 +145,6 @@ final class DrainCommand extends NodeCommand {
                 .map(this::ofProxy)
                 .filter(drains -> !drains.isEmpty())
                 .orElseThrow(() -> new CommandFailure(
-                        ExitCode.FAILED, "the drain of " + target + " was undone before it was over"));
+                        ExitCode.FAILED, "the drain of " + target + " was cancelled before it completed"));
     }
 }

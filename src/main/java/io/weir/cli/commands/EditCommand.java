@@ -61,7 +61,7 @@ final class EditCommand extends TextCommand {
         if (code != 0) {
             throw new CommandFailure(
                     ExitCode.FAILED,
-                    "nothing has changed, because '" + editor + "' has ended with " + code
+                    "nothing has changed, because '" + editor + "' exited with " + code
                             + "; EDITOR names another editor");
         }
     }

@@ -79,11 +79,9 @@ final class HealthCommand extends NodeCommand {
                     (check ? "--check" : "--force") + " is for one target: name its proxy and its address");
         }
         if (!check && !trial.given().isEmpty()) {
-            throw CommandFailure.usage("--" + trial.given().keySet().iterator().next() + " goes with --check");
+            throw CommandFailure.usage("--" + trial.given().keySet().iterator().next() + " requires --check");
         }
-        refuseIf(
-                force != null && check,
-                "--force and --check cannot go together: a check counts for nothing while a target is forced");
+        refuseIf(force != null && check, "--force and --check cannot be combined: a forced target ignores its checks");
     }
 
     @Override

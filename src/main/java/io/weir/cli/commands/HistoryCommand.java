@@ -46,7 +46,7 @@ final class HistoryCommand extends NodeCommand {
                                 row.note()))
                 .print(out());
         history.confirmSec()
-                .ifPresent(seconds -> out().println(
-                                "the newest takes itself back in " + seconds + " s unless 'weir confirm' follows"));
+                .ifPresent(seconds -> out().println("the newest revision is rolled back in " + seconds
+                        + " s unless you run 'weir confirm'"));
     }
 }

@@ -11,12 +11,12 @@ final class OptionValues {
 
     static Path path(String text) {
         if (text.isBlank()) {
-            throw new WrongValue("no file is named: the name is empty");
+            throw new WrongValue("the file name is empty");
         }
         try {
             return Path.of(text);
         } catch (InvalidPathException unnamable) {
-            throw new WrongValue("this locale has no name for the file: start weir with LC_ALL=C.UTF-8");
+            throw new WrongValue("the file name cannot be encoded in this locale: start weir with LC_ALL=C.UTF-8");
         }
     }
 
@@ -25,13 +25,13 @@ final class OptionValues {
         if (text.matches("-?(0|[1-9][0-9]{0,8})")) {
             return Integer.parseInt(text);
         }
-        throw new WrongValue("'" + text + "' is no whole number: write digits only, as in 30");
+        throw new WrongValue("'" + text + "' is not a whole number: write digits only, as in 30");
     }
 
     static double decimal(String text) {
         if (text.matches("-?[0-9]{1,9}(\\.[0-9]{1,9})?")) {
             return Double.parseDouble(text);
         }
-        throw new WrongValue("'" + text + "' is no number: write it as in 0.5");
+        throw new WrongValue("'" + text + "' is not a number: write it as in 0.5");
     }
 }

@@ -78,7 +78,7 @@ final class Privileges {
         }
         return Optional.of(names
                 + (isRoot(status)
-                        ? " missing, which this root has given up: start it with that"
+                        ? " missing, which this root process has dropped: start it with these capabilities"
                         : " missing: run it with sudo, or let the unit give it to the user (AmbientCapabilities=)"));
     }
 

@@ -119,7 +119,7 @@ final class ReloadCommand extends PrintingCommand {
                 && difference(client, read).stream()
                         .anyMatch(change -> !change.path().equals("settings.stats-enabled")); // set by weir run --stats
         if (isOther) {
-            note("this node does not run " + file + ": it has read the file again that it was started with");
+            note("this node does not run " + file + ": it reloaded the file that it was started with");
         }
     }
 }

@@ -84,7 +84,7 @@ final class RunCommand extends Subcommand {
 
     private static String stopped(Settings settings) {
         return settings.onStop() == Settings.OnStop.DETACH
-                ? "stopped, and the data path taken off"
+                ? "stopped, and the data path is detached"
                 : "stopped; the data path goes on forwarding until 'weir detach'";
     }
 
@@ -99,8 +99,7 @@ final class RunCommand extends Subcommand {
         } catch (ExecutionException failed) {
             log.debug("stopped without having started", failed);
         } catch (TimeoutException | InterruptedException e) {
-            log.warn(
-                    "stopped in the middle of a start: the data path is as far as it came; start again, or 'weir detach'");
+            log.warn("stopped during startup, so the data path may be incomplete; start again, or run 'weir detach'");
         }
     }
 }

@@ -107,8 +107,8 @@ final class RunOptions {
     }
 
     private Configuration fromFlags(CommandServices services) {
-        refuseIf(config != null, "-c and -i cannot go together: a file names its own interfaces");
-        refuseIf(watch, "--watch and -i cannot go together: there is no file to watch");
+        refuseIf(config != null, "-c and -i cannot be combined: a file names its own interfaces");
+        refuseIf(watch, "--watch and -i cannot be combined: there is no file to watch");
         Desired desired = services.fromFlags(
                 interfaces, port == null ? DEFAULT_PORT : port, target == null ? DEFAULT_TARGET : target);
         return new Configuration(desired, List.of(), List.of(), List.of(), List::of);

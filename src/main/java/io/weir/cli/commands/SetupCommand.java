@@ -195,7 +195,7 @@ final class SetupCommand extends Subcommand {
         } else if (yes
                 || isConfirmed(
                         "Write this?",
-                        "nothing was written: without a terminal nobody can be asked; --yes writes without a question")) {
+                        "nothing was written: there is no terminal to confirm on; --yes writes without a question")) {
             files.write(services()).forEach(out()::println);
         } else {
             out().println("nothing was written");
@@ -317,13 +317,14 @@ final class SetupCommand extends Subcommand {
             case "nat" -> Mode.NAT;
             case "full-nat" -> Mode.FULL_NAT;
             case "dsr" -> Mode.DSR;
-            default -> throw CommandFailure.usage("--mode: '" + mode + "' is no mode; write nat, full-nat or dsr");
+            default -> throw CommandFailure.usage("--mode: '" + mode + "' is not a mode; write nat, full-nat or dsr");
         };
     }
 
     private String name() {
         if (!name.matches("[A-Za-z0-9._-]{1,60}")) {
-            throw CommandFailure.usage("--name: '" + name + "' is no name; write 1 to 60 of A-Z a-z 0-9 . _ -");
+            throw CommandFailure.usage(
+                    "--name: '" + name + "' is not a valid name; write 1 to 60 of A-Z a-z 0-9 . _ -");
         }
         return name;
     }
@@ -353,7 +354,7 @@ final class SetupCommand extends Subcommand {
         if (mode() == Mode.DSR) {
             steps.add("'weir backend PROXY' prints what each backend needs.");
         }
-        steps.add("'weir doctor' looks at all that is between clients and backends.");
+        steps.add("'weir doctor' checks the path between clients and backends.");
         return steps;
     }
 }

@@ -30,7 +30,7 @@ final class StandbyCommand extends NodeCommand {
 
     @Override
     void validateOptions() {
-        refuseIf(off && force, "--force is for going into standby: leave it out with --off");
+        refuseIf(off && force, "--force cannot be combined with --off");
     }
 
     @Override

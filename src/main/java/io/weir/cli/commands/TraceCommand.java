@@ -92,7 +92,7 @@ final class TraceCommand extends NodeCommand {
             if (!node.stream(path, this::handle)) {
                 throw new CommandFailure(
                         ExitCode.UNREACHABLE,
-                        "the node has ended the trace: it stops, its keys have changed, the proxy was removed, or this reader has stalled; start it again");
+                        "the node has ended the trace: it is stopping, its keys have changed, the proxy was removed, or this reader has stalled; start it again");
             }
         } finally {
             file.ifPresent(PcapFile::close);

@@ -98,7 +98,7 @@ final class UsageProblem {
                     + (NodeCommand.isTarget(first) ? word : first) + "'";
         }
         if (command.name().equals("reload") && isFile(word)) {
-            return "'weir reload' takes no '" + word + "': it reads the file again that weir was started with";
+            return "'weir reload' takes no '" + word + "': it reloads the file that weir was started with";
         }
         boolean takesFile = command.findOption("-c") != null;
         return "'" + name + "' takes no '" + word + "': "

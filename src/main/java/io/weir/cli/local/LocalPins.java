@@ -62,7 +62,7 @@ record LocalPins(Path pinPath) implements PinnedNode {
             return ReloadSignal.send(pinPath);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted before weir has said how the reload went", e);
+            throw new IllegalStateException("interrupted before the node reported the result of the reload", e);
         }
     }
 
@@ -91,7 +91,7 @@ record LocalPins(Path pinPath) implements PinnedNode {
         if (!vips.isEmpty()) {
             throw new IllegalStateException("this host has VIPs by VRRP (" + String.join(", ", vips)
                     + "), and their connections would end with the data path: run 'weir standby' or stop keepalived before, so that they"
-                    + " go on at another node; --force ends them");
+                    + " continue on another node; --force ends them");
         }
         List<IpAddress> announced = new Announcements(pinPath).vips();
         if (!announced.isEmpty()) {

@@ -274,7 +274,7 @@ public final class LocalServices implements CommandServices {
             Map<String, String> wrong = new LinkedHashMap<>();
             file.hosts().forEach((path, host) -> {
                 if (refused.hosts().containsKey(host)) {
-                    wrong.put(path, refused.hosts().get(host) + "; correct the name, or tell a DNS server of it");
+                    wrong.put(path, refused.hosts().get(host) + "; correct the name, or add it to DNS");
                 }
             });
             throw wrong.isEmpty()

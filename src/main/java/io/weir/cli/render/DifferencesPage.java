@@ -27,13 +27,13 @@ public record DifferencesPage(DifferencesView view) {
                     .forEach(change -> out.println("  " + ControlCharacters.replaceInLines(change.detailedLine())));
         });
         view.unknown()
-                .forEach(peer ->
-                        out.println(peer + " does not tell what it serves: it is busy, or of an earlier version"));
+                .forEach(peer -> out.println(
+                        peer + " did not report its configuration: it is busy, or runs an earlier version"));
         if (differences().isEmpty()) {
             int peers = view.peers().size();
             out.println(
                     peers == 0
-                            ? "no peer was compared, because none answers; this node serves what its file or revision says"
+                            ? "no peer was compared, because none answers; this node's configuration matches its file or revision"
                             : "no difference; compared with " + Plural.of(peers, "peer"));
         }
     }

@@ -25,7 +25,7 @@ public final class DrainRows {
                 .print(out);
         String peers = uncounted(drains);
         if (!peers.isEmpty()) {
-            out.println("without connections at " + peers + ", which are not counted yet");
+            out.println("not counted yet: the connections at " + peers);
         }
     }
 

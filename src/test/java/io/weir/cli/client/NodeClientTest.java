@@ -57,7 +57,7 @@ class NodeClientTest {
     }
 
     @Test
-    void a_field_at_the_beginning_is_known_before_the_rest_is_sent() throws IOException {
+    void peek_returns_a_leading_field_before_the_response_is_complete() throws IOException {
         CompletableFuture<Void> peeked = new CompletableFuture<Void>().orTimeout(30, TimeUnit.SECONDS);
         NodeClient.Pending page = clientOf(exchange -> {
                     exchange.sendResponseHeaders(200, 0);
@@ -73,7 +73,7 @@ class NodeClientTest {
     }
 
     @Test
-    void a_field_at_the_end_is_found_too_where_earlier_versions_write_it() throws IOException {
+    void peek_finds_a_trailing_field_as_sent_by_earlier_versions() throws IOException {
         NodeClient client = clientOf(exchange -> {
             exchange.sendResponseHeaders(200, 0);
             send(exchange, "{" + ROWS + ",\"next\":\"there\"}");
@@ -92,7 +92,7 @@ class NodeClientTest {
     }
 
     @Test
-    void an_answer_that_breaks_off_is_a_failure_also_for_who_peeks() throws IOException {
+    void peek_fails_on_a_truncated_response() throws IOException {
         NodeClient client = clientOf(exchange -> {
             exchange.sendResponseHeaders(200, 100);
             send(exchange, "{}");
@@ -103,28 +103,28 @@ class NodeClientTest {
     }
 
     @Test
-    void a_redirect_is_not_followed_because_the_key_would_go_with_it() throws IOException {
+    void redirects_are_not_followed_because_they_would_leak_the_key() throws IOException {
         NodeClient client = clientOf(exchange -> {
             exchange.getResponseHeaders().add("Location", "/elsewhere");
             exchange.sendResponseHeaders(302, -1);
         });
 
-        assertThatThrownBy(() -> client.get("status")).hasMessageContaining("is no weir (HTTP 302");
+        assertThatThrownBy(() -> client.get("status")).hasMessageContaining("is not a Weir node (HTTP 302");
         assertThat(requests).containsExactly("GET /api/v1/status");
     }
 
     @Test
-    void a_server_that_answers_everything_is_not_taken_for_a_ready_node() throws IOException {
+    void an_empty_200_response_does_not_count_as_ready() throws IOException {
         NodeClient client = clientOf(exchange -> {
             exchange.sendResponseHeaders(200, 0);
             send(exchange, "{}");
         });
 
-        assertThatThrownBy(client::ready).hasMessageContaining("is no weir (it does not say whether it is ready)");
+        assertThatThrownBy(client::ready).hasMessageContaining("is not a Weir node (its response has no readiness)");
     }
 
     @Test
-    void a_refusal_for_lack_of_room_is_not_taken_for_done_already() throws IOException {
+    void a_no_room_error_is_not_mistaken_for_already_done() throws IOException {
         NodeClient client = clientOf(exchange -> {
             exchange.sendResponseHeaders(409, 0);
             send(exchange, "{\"code\": \"no-room\", \"error\": \"the table is full\"}");

@@ -19,7 +19,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which certificates the command line trusts, and the errors for missing rights. */
+/** Tests the certificates that the command line trusts, and the error for a read-only key. */
 class TrustedCertificatesTest {
 
     private static final String KEY = "not-so-secret";
@@ -78,7 +78,7 @@ class TrustedCertificatesTest {
     }
 
     @Test
-    void an_authority_is_believed_for_the_names_it_has_signed() {
+    void a_certificate_signed_by_the_ca_file_is_trusted_only_for_its_names() {
         issue("node", "IP:127.0.0.1");
         issue("other", "DNS:elsewhere.example");
         services.environment.put("WEIR_KEY", KEY);
@@ -100,7 +100,7 @@ class TrustedCertificatesTest {
     }
 
     @Test
-    void the_nodes_own_file_names_the_one_certificate_that_is_its() {
+    void only_the_certificate_in_the_nodes_configuration_is_trusted() {
         issue("node", "DNS:elsewhere.example");
         issue("other", "IP:127.0.0.1");
         try (Rig node = serving("node");
@@ -121,11 +121,11 @@ class TrustedCertificatesTest {
         assertThat(run("ready", "--ca-file", file("empty.pem").toString())).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString())
                 .isEqualTo("weir: the certificates in " + file("empty.pem")
-                        + " cannot be used: it holds none; name a PEM file\n");
+                        + " cannot be used: the file has no certificate; name a PEM file\n");
     }
 
     @Test
-    void a_key_that_may_only_read_is_exit_code_4() throws IOException {
+    void a_change_with_a_read_only_key_exits_with_4() throws IOException {
         Path reading = file("reading");
         Files.writeString(reading, "reading-key\n");
         Files.setPosixFilePermissions(reading, PosixFilePermissions.fromString("rw-------"));

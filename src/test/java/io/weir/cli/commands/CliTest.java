@@ -39,19 +39,19 @@ class CliTest {
                 "conections                | weir: unknown command 'conections': did you mean 'connections'?",
                 "run --interfcae eth0      | weir: unknown option '--interfcae': did you mean '--interface'? see 'weir run --help'",
                 "check -c                  | weir: Missing required parameter for option '--config' (FILE): see 'weir check --help'",
-                "run -p eighty -i eth0     | weir: --port: 'eighty' is no whole number: write digits only, as in 30",
-                "run -p 010 -i eth0        | weir: --port: '010' is no whole number: write digits only, as in 30",
-                "connections --limit 1,000 | weir: --limit: '1,000' is no whole number: write digits only, as in 30",
-                "drain a --timeout 30s     | weir: --timeout: '30s' is no whole number: write digits only, as in 30",
-                "top --interval 0,5        | weir: --interval: '0,5' is no number: write it as in 0.5",
+                "run -p eighty -i eth0     | weir: --port: 'eighty' is not a whole number: write digits only, as in 30",
+                "run -p 010 -i eth0        | weir: --port: '010' is not a whole number: write digits only, as in 30",
+                "connections --limit 1,000 | weir: --limit: '1,000' is not a whole number: write digits only, as in 30",
+                "drain a --timeout 30s     | weir: --timeout: '30s' is not a whole number: write digits only, as in 30",
+                "top --interval 0,5        | weir: --interval: '0,5' is not a number: write it as in 0.5",
                 "drain 10.0.0.1:080        | weir: '10.0.0.1:080' is no endpoint: write 10.0.0.1:80 or [2001:db8::1]:80; 'weir status' lists the targets",
                 "run -p 80                 | weir: -p and -t describe a proxy on an interface: name it with -i",
                 "-t 10.0.0.1:80            | weir: -p and -t describe a proxy on an interface: name it with -i",
-                "run -c a.edn -i eth0      | weir: -c and -i cannot go together: a file names its own interfaces",
-                "run -w -i eth0            | weir: --watch and -i cannot go together: there is no file to watch",
+                "run -c a.edn -i eth0      | weir: -c and -i cannot be combined: a file names its own interfaces",
+                "run -w -i eth0            | weir: --watch and -i cannot be combined: there is no file to watch",
                 "connections --limit 0     | weir: --limit is 1 or more, not 0",
-                "connections --yes         | weir: --yes goes with --delete",
-                "connections --all         | weir: --all goes with --delete",
+                "connections --yes         | weir: --yes requires --delete",
+                "connections --all         | weir: --all requires --delete",
                 "connections --state open  | weir: --state: write established or closing, not 'open'",
                 "connections --target a    | weir: --target: 'a' is no endpoint: write 10.0.0.1:80 or [2001:db8::1]:80",
                 "top --sort size           | weir: --sort is new, active, bytes, packets or target, not 'size'",
@@ -66,12 +66,12 @@ class CliTest {
                 "undrain 10.0.0.1:80 web   | weir: the proxy is an option: 'weir undrain 10.0.0.1:80 --proxy web'",
                 "drain --bogus             | weir: unknown option '--bogus': see 'weir drain --help'",
                 "status --bogus=s3cret     | weir: unknown option '--bogus': see 'weir status --help'",
-                "check --url http://a a.edn | weir: --url goes with --diff",
-                "check --pin-path /a a.edn | weir: --pin-path goes with --diff",
-                "status --pin-path /a --key-file k | weir: --key-file and --pin-path cannot go together: with --pin-path no node is asked",
+                "check --url http://a a.edn | weir: --url requires --diff",
+                "check --pin-path /a a.edn | weir: --pin-path requires --diff",
+                "status --pin-path /a --key-file k | weir: --key-file and --pin-path cannot be combined: with --pin-path no node is asked",
                 "status --pin-path /a -c a.edn | weir: one data path at a time: --pin-path /a, or that of -c, /sys/fs/bpf/weir",
                 "detach --pin-path /a -c a.edn | weir: one data path at a time: --pin-path /a, or that of -c, /sys/fs/bpf/weir",
-                "reload new.edn            | weir: 'weir reload' takes no 'new.edn': it reads the file again that weir was started with",
+                "reload new.edn            | weir: 'weir reload' takes no 'new.edn': it reloads the file that weir was started with",
                 "detach web                | weir: 'weir detach' takes no 'web': see 'weir detach --help'",
                 "check wrong.edn           | weir: wrong.edn:1: wrong",
                 "run pair.edn              | weir: pair.edn:2: settings.admin-api.tls: no pair",
@@ -79,7 +79,7 @@ class CliTest {
                 "check a.edn -c b.edn      | weir: one configuration at a time: a.edn, or -c b.edn",
                 "run refused.edn           | weir: refused.edn:3: settings.metrics: not yet",
                 "run a.edn -c b.edn        | weir: one configuration at a time: a.edn, or -c b.edn",
-                "run a.edn -i eth0         | weir: -c and -i cannot go together: a file names its own interfaces",
+                "run a.edn -i eth0         | weir: -c and -i cannot be combined: a file names its own interfaces",
                 "run -c refused.edn        | weir: refused.edn:3: settings.metrics: not yet",
                 "check -c wrong.edn        | weir: wrong.edn:1: wrong"
             })
@@ -101,15 +101,15 @@ class CliTest {
 
     @ParameterizedTest
     @MethodSource("optionsBeforeCommands")
-    void an_option_before_a_verb_is_read_or_refused_by_the_verb(String option, String command) {
+    void an_option_has_the_same_effect_before_and_after_the_command(String option, String command) {
         services.environment.put("WEIR_URL", "nowhere");
         int behind = run((command + " " + option).split(" "));
-        String said = out + "|" + err;
+        String message = out + "|" + err;
         out.getBuffer().setLength(0);
         err.getBuffer().setLength(0);
 
         assertThat(run((option + " " + command).split(" "))).isEqualTo(behind);
-        assertThat(out + "|" + err).isEqualTo(said);
+        assertThat(out + "|" + err).isEqualTo(message);
     }
 
     @ParameterizedTest
@@ -121,13 +121,13 @@ class CliTest {
                 "-c wrong.edn run",
                 "-s -c wrong.edn run"
             })
-    void a_file_that_is_named_before_the_verb_is_the_one_that_is_used(String arguments) {
+    void a_file_given_before_the_command_is_used(String arguments) {
         assertThat(run(arguments.split(" "))).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString()).endsWith("weir: wrong.edn:1: wrong\n");
     }
 
     @Test
-    void a_file_can_have_the_name_of_a_verb() {
+    void a_file_can_have_the_name_of_a_command() {
         assertThat(run("-c", "status", "check")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).startsWith("status is valid: ");
     }
@@ -159,16 +159,16 @@ class CliTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"check", "run", "-c", "check -c", "status -c", "detach --pin-path", "status --key-file"})
-    void an_empty_name_is_no_file(String arguments) {
+    void an_empty_file_name_is_refused(String arguments) {
         assertThat(run((arguments + " ").split(" ", -1))).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString())
                 .startsWith("weir: ")
-                .endsWith("no file is named: the name is empty\n")
+                .endsWith("the file name is empty\n")
                 .hasLineCount(1);
     }
 
     @Test
-    void check_says_that_a_file_is_valid_and_what_run_would_refuse() {
+    void check_reports_a_valid_file_and_why_run_would_refuse_it() {
         assertThat(run("check", "-c", "refused.edn")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
                 .startsWith("refused.edn is valid: ")
@@ -183,7 +183,7 @@ class CliTest {
     }
 
     @Test
-    void what_would_stop_the_service_is_an_error_and_said_once() {
+    void check_reports_a_problem_that_would_stop_the_service_once_as_an_error() {
         services.missing = List.of("no address", "no route");
         services.stoppers = List.of("no address");
         assertThat(run("check", "web.edn")).isEqualTo(ExitCode.USAGE);
@@ -195,7 +195,7 @@ class CliTest {
     }
 
     @Test
-    void detach_by_a_file_with_errors_takes_off_only_a_data_path_that_the_file_names() {
+    void detach_accepts_an_invalid_file_only_if_it_sets_a_pin_path() {
         services.location = Optional.of(NodeLocation.of(Settings.DEFAULT));
         assertThat(run("detach", "-c", "wrong.edn")).isEqualTo(ExitCode.USAGE);
         assertThat(services.detached).isNull();
@@ -207,14 +207,14 @@ class CliTest {
     }
 
     @Test
-    void what_this_host_lacks_for_a_file_is_a_warning() {
+    void check_warns_of_requirements_that_this_host_does_not_meet() {
         services.missing = List.of("there is no interface eth9");
         assertThat(run("check", "-c", "web.edn")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString().lines()).contains("warning: on this host: there is no interface eth9");
     }
 
     @Test
-    void without_anything_to_run_it_says_how_to_begin() {
+    void weir_without_arguments_or_configuration_prints_an_introduction() {
         assertThat(run()).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString())
                 .startsWith("weir: nothing to run: ")
@@ -244,7 +244,7 @@ class CliTest {
 
     @ParameterizedTest
     @MethodSource("commands")
-    void help_fits_a_terminal_and_has_no_line_of_a_word_or_two_within_a_paragraph(String command) {
+    void help_fits_80_columns_and_fills_its_paragraphs(String command) {
         assertThat(run((command + " --help").strip().split(" "))).isEqualTo(ExitCode.DONE);
         List<String> lines = out.toString().lines().toList();
         assertThat(lines).isNotEmpty().allSatisfy(line -> assertThat(line).hasSizeLessThanOrEqualTo(80));
@@ -274,7 +274,7 @@ class CliTest {
     }
 
     @Test
-    void a_data_path_that_is_not_there_is_exit_code_3() {
+    void a_missing_data_path_exits_with_3() {
         assertThat(run("status", "--pin-path", "/none")).isEqualTo(ExitCode.UNREACHABLE);
         assertThat(err.toString()).isEqualTo("weir: nothing is pinned under /none\n");
     }
@@ -297,7 +297,7 @@ class CliTest {
     }
 
     @Test
-    void status_says_where_a_data_path_is_that_is_not_attached_here() {
+    void status_reports_a_data_path_attached_in_another_namespace() {
         services.elsewhere = Optional.of("is attached in another network namespace: enter that one (nsenter)");
         assertThat(run("status", "--pin-path", "/pins")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
@@ -331,7 +331,7 @@ class CliTest {
     }
 
     @Test
-    void connections_shows_bytes_where_they_are_kept() {
+    void connections_shows_byte_columns_only_if_bytes_are_counted() {
         assertThat(run("connections", "--pin-path", "/pins")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString().lines())
                 .containsExactly(
@@ -360,7 +360,7 @@ class CliTest {
     }
 
     @Test
-    void connections_says_when_there_may_be_more() {
+    void connections_notes_when_the_limit_is_reached() {
         assertThat(run("connections", "--limit", "1", "--pin-path", "/pins")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).contains("192.0.2.1:4000").endsWith("the first 1; --limit shows more\n");
     }

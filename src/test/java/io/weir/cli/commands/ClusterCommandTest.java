@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ClusterCommandTest extends NodeCommandFixture {
 
     @Test
-    void a_node_without_a_cluster_says_how_to_have_one() {
+    void a_node_without_a_cluster_explains_how_to_enable_it() {
         assertThat(run("cluster")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
                 .isEqualTo("the node has no cluster: write :cluster {:enabled true} under :settings, and restart it\n");
@@ -38,7 +38,7 @@ class ClusterCommandTest extends NodeCommandFixture {
                         "of lb-2, replicated     40",
                         "taken over               5",
                         "lag p99, ms            7.0",
-                        "wrong_key             2");
+                        "wrong_key               2");
         assertThat(run("cluster", "nodes")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString().lines())
                 .containsExactly(
@@ -61,7 +61,7 @@ class ClusterCommandTest extends NodeCommandFixture {
     }
 
     @Test
-    void a_cluster_is_not_synchronised_while_a_peer_is_dead_and_is_without_one_that_left() {
+    void sync_fails_if_a_peer_is_dead_but_not_if_it_left() {
         rig.cluster.become(CannedCluster.of(ClusterNode.State.DEAD));
         assertThat(run("cluster", "sync")).isEqualTo(ExitCode.FAILED);
         assertThat(out.toString()).isEqualTo("facts and connections compared: in sync with lb-2; dead: lb-3\n");
@@ -73,8 +73,7 @@ class ClusterCommandTest extends NodeCommandFixture {
 
     @ParameterizedTest
     @CsvSource({"DEAD, 1, ; dead: lb-2", "LEFT, 0, ''"})
-    void a_node_whose_only_peer_is_dead_is_not_synchronised_and_one_whose_peer_left_is(
-            ClusterNode.State state, int exitCode, String dead) {
+    void sync_fails_if_the_only_peer_is_dead_but_not_if_it_left(ClusterNode.State state, int exitCode, String dead) {
         rig.cluster.become(CannedCluster.ofTwo(state));
         assertThat(run("cluster", "sync")).isEqualTo(exitCode);
         assertThat(out.toString())

@@ -50,7 +50,7 @@ class ConnectionPrinterTest {
     }
 
     @Test
-    void the_heading_is_repeated_only_for_another_column_and_columns_never_get_narrower() {
+    void the_heading_is_repeated_only_when_a_column_is_added_and_columns_never_shrink() {
         ConnectionPrinter printer = new ConnectionPrinter(out, false);
         printer.print(page(List.of(row("192.0.2.9:40000"))));
         printer.print(page(List.of(row("192.0.2.10:1"))));
@@ -81,7 +81,7 @@ class ConnectionPrinterTest {
     }
 
     @Test
-    void a_list_that_breaks_off_says_so_and_fails() throws IOException {
+    void an_interrupted_list_is_reported_as_a_failure() throws IOException {
         // The second page is requested before the first is printed, so the output cannot tell when to stop the node.
         HttpServer firstPageOnly = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
         try (Rig rig = new Rig()) {
@@ -111,7 +111,8 @@ class ConnectionPrinterTest {
 
             assertThat(exitCode).as(err.toString()).isEqualTo(ExitCode.FAILED);
             assertThat(text.toString().lines()).hasSize(1 + 1_000);
-            assertThat(err.toString()).startsWith("weir: the list broke off after 1000 connections: cannot reach");
+            assertThat(err.toString())
+                    .startsWith("weir: the list was interrupted after 1000 connections: cannot reach");
         } finally {
             firstPageOnly.stop(0);
         }
@@ -128,7 +129,7 @@ class ConnectionPrinterTest {
     }
 
     @Test
-    void the_pins_are_read_up_to_the_limit() {
+    void the_pinned_flow_table_is_read_only_up_to_the_limit() {
         ConnectionRows.print(this::table, _ -> visited % 2 == 0, 2_500, new ConnectionPrinter(out, false));
 
         assertThat(text.toString().lines()).hasSize(1 + 2_500);
@@ -136,7 +137,7 @@ class ConnectionPrinterTest {
     }
 
     @Test
-    void a_list_ends_after_a_page_when_nobody_reads_it() {
+    void listing_stops_after_one_page_if_the_output_is_closed() {
         out.close();
         ConnectionRows.print(this::table, _ -> true, Integer.MAX_VALUE, new ConnectionPrinter(out, false));
 

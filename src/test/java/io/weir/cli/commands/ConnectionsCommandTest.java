@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ConnectionsCommandTest extends NodeCommandFixture {
 
     @Test
-    void connections_are_filtered_by_the_node_and_taken_page_by_page() throws IOException {
+    void connections_are_filtered_by_the_node_and_fetched_in_pages() throws IOException {
         rig.flows.add(1250);
 
         assertThat(json("connections", "--json", "--limit", "1200")).hasSize(1200);
@@ -42,7 +42,7 @@ class ConnectionsCommandTest extends NodeCommandFixture {
     }
 
     @Test
-    void connections_are_ended_after_a_question_that_says_how_many_and_which() {
+    void delete_shows_a_preview_and_asks_before_ending_connections() {
         rig.flows.add(30);
         services.answer = Optional.of("y");
 
@@ -57,7 +57,7 @@ class ConnectionsCommandTest extends NodeCommandFixture {
     }
 
     @Test
-    void scripts_end_connections_with_yes() throws IOException {
+    void delete_with_yes_ends_connections_without_asking() throws IOException {
         rig.flows.add(30);
 
         assertThat(run("connections", "--delete", "--client", "198.51.100.1", "--yes"))
@@ -75,7 +75,7 @@ class ConnectionsCommandTest extends NodeCommandFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "n", "no", "yesterday"})
-    void without_a_yes_no_connection_is_ended(String answer) {
+    void delete_ends_nothing_unless_confirmed(String answer) {
         rig.flows.add(30);
         services.answer = Optional.of(answer);
 
@@ -88,14 +88,14 @@ class ConnectionsCommandTest extends NodeCommandFixture {
     @CsvSource(
             delimiter = '|',
             value = {
-                "--proxy web              | 2 | nothing was ended: 30 connections would end, and without a terminal nobody can be asked; --yes ends them without a question",
+                "--proxy web              | 2 | nothing was ended: 30 connections would end, but there is no terminal to confirm on; --yes ends them without a question",
                 "--yes                    | 2 | choose connections, such as with --target, or end every one with --all",
-                "--all --proxy web --yes  | 2 | --all ends every connection: leave it out, or the options that choose some",
+                "--all --proxy web --yes  | 2 | --all ends every connection: remove either --all or the filter options",
                 "--proxy wbe --yes        | 1 | there is no proxy 'wbe'; the nearest known one is web",
-                "--proxy web --limit 2    | 2 | --limit and --delete cannot go together: all connections that agree are ended",
-                "--all --yes --pin-path / | 2 | --pin-path and --delete cannot go together: only a node ends connections",
+                "--proxy web --limit 2    | 2 | --limit and --delete cannot be combined: all matching connections are ended",
+                "--all --yes --pin-path / | 2 | --pin-path and --delete cannot be combined: only a node ends connections",
             })
-    void what_is_not_certain_ends_no_connection(String options, int exitCode, String line) {
+    void delete_with_invalid_options_or_without_a_terminal_ends_nothing(String options, int exitCode, String line) {
         rig.flows.add(30);
 
         assertThat(run(("connections --delete " + options).split(" "))).isEqualTo(exitCode);

@@ -65,7 +65,7 @@ abstract class NodeCommandFixture {
         return ConfigFile.parse(Rig.WEB.strip().replaceFirst("}$", settings), "node.edn");
     }
 
-    /** A port on which nobody listens during the test. */
+    /** A port with no listener. */
     static int closedPort() throws IOException {
         try (ServerSocket socket = new ServerSocket(0)) {
             return socket.getLocalPort();

@@ -18,11 +18,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the commands that call a node have in common: its address, its key, and their refusals. */
+/** Behavior common to all commands that call a node: its address, its key, and error messages. */
 class NodeCommandsTest extends NodeCommandFixture {
 
     @Test
-    void without_a_node_status_reads_the_pinned_data_path_and_says_so() throws IOException {
+    void status_falls_back_to_the_pinned_data_path_with_a_note() throws IOException {
         services.files.put("node.edn", node(":port " + closedPort()));
         services.environment.put("WEIR_URL", "");
 
@@ -30,17 +30,17 @@ class NodeCommandsTest extends NodeCommandFixture {
 
         assertThat(out.toString()).contains("TARGET       ACTIVE  CONNECTIONS");
         assertThat(err.toString())
-                .startsWith("weir: no node answers; this is what the data path under /sys/fs/bpf/weir says (")
+                .startsWith("weir: no node answers; showing the data path under /sys/fs/bpf/weir instead (")
                 .contains("connection refused")
                 .hasLineCount(1);
     }
 
     @Test
-    void a_file_without_an_admin_api_says_how_to_have_one() {
+    void a_disabled_admin_api_is_reported_with_the_setting_that_enables_it() {
         services.files.put("node.edn", ConfigFile.parse(Rig.WEB, "node.edn"));
         services.environment.put("WEIR_URL", "");
         String line =
-                "node.edn switches no admin API on: set :admin-api {:enabled true} under :settings, or name a node"
+                "node.edn does not enable the admin API: set :admin-api {:enabled true} under :settings, or name a node"
                         + " with --url";
 
         assertThat(run("ready", "-c", "node.edn")).isEqualTo(ExitCode.UNREACHABLE);
@@ -50,19 +50,18 @@ class NodeCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void a_node_that_was_named_and_does_not_answer_is_exit_code_3() throws IOException {
+    void an_unreachable_url_exits_with_3() throws IOException {
         String url = "http://127.0.0.1:" + closedPort();
-        for (String verb : List.of("status", "ready")) {
-            assertThat(run(verb, "--url", url)).isEqualTo(ExitCode.UNREACHABLE);
+        for (String command : List.of("status", "ready")) {
+            assertThat(run(command, "--url", url)).isEqualTo(ExitCode.UNREACHABLE);
             assertThat(err.toString())
-                    .isEqualTo(
-                            "weir: cannot reach the node at " + url + ": connection refused; does 'weir run' run there"
-                                    + " with :admin-api {:enabled true}? --url or -c name another one\n");
+                    .isEqualTo("weir: cannot reach the node at " + url + ": connection refused; is a node running there"
+                            + " with :admin-api {:enabled true}? --url or -c select another node\n");
         }
     }
 
     @Test
-    void what_is_no_weir_is_told_from_one() throws Exception {
+    void another_http_server_is_reported_as_not_a_weir_node() throws Exception {
         try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Thread.ofVirtual().start(() -> {
                 try (var socket = other.accept()) {
@@ -77,8 +76,8 @@ class NodeCommandsTest extends NodeCommandFixture {
             String url = "http://127.0.0.1:" + other.getLocalPort();
             assertThat(run("ready", "--url", url)).isEqualTo(ExitCode.UNREACHABLE);
             assertThat(err.toString())
-                    .isEqualTo("weir: what answers at " + url
-                            + " is no weir (HTTP 200 without JSON): name the node with --url or -c\n");
+                    .isEqualTo("weir: the server at " + url
+                            + " is not a Weir node (HTTP 200 without JSON): name the node with --url or -c\n");
         }
     }
 
@@ -102,10 +101,10 @@ class NodeCommandsTest extends NodeCommandFixture {
                 "http://a?b=c",
                 "http://a#b"
             })
-    void an_address_that_is_none_is_bad_usage(String url) {
+    void a_malformed_url_is_bad_usage(String url) {
         assertThat(run("ready", "--url", url)).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString())
-                .isEqualTo("weir: '" + url + "' is no address of an admin API: write it as http://127.0.0.1:8081\n");
+                .isEqualTo("weir: '" + url + "' is not an admin API address: write it as http://127.0.0.1:8081\n");
     }
 
     @ParameterizedTest
@@ -125,11 +124,11 @@ class NodeCommandsTest extends NodeCommandFixture {
                 "health web 10.0.0.1:8081 | 1 | proxy 'web' has no target 10.0.0.1:8081; the nearest known one is 10.0.0.1:8080",
                 "health 10.0.0.1:8080 | 2 | the proxy comes first: 'weir health PROXY 10.0.0.1:8080'",
                 "health web --check | 2 | --check is for one target: name its proxy and its address",
-                "health web 10.0.0.1:8080 --path /up | 2 | --path goes with --check",
+                "health web 10.0.0.1:8080 --path /up | 2 | --path requires --check",
                 "health web 127.0.0.1:1 --check --type http | 1 | proxy 'web' has no target 127.0.0.1:1; the nearest known one is 10.0.0.1:8080",
                 "health web 10.0.0.1:8080 --force ill | 2 | --force is healthy, unhealthy or auto, not 'ill'",
             })
-    void what_cannot_be_done_says_what_to_do(String arguments, int exitCode, String line) {
+    void invalid_requests_print_a_helpful_error(String arguments, int exitCode, String line) {
         assertThat(run(arguments.split(" "))).isEqualTo(exitCode);
         assertThat(err.toString()).isEqualTo("weir: " + line + "\n");
         assertThat(out.toString()).isEmpty();
@@ -161,7 +160,7 @@ class NodeCommandsTest extends NodeCommandFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {KEY + "\r", KEY + "\r\n", " " + KEY + " ", "\ufeff" + KEY, KEY + "\u00a0"})
-    void what_editors_add_around_a_key_is_left_out(String typed) throws IOException {
+    void whitespace_and_byte_order_marks_around_a_key_are_ignored(String typed) throws IOException {
         try (Rig guarded = new Rig(Rig.settings(Optional.of(KEY)))) {
             services.environment.put("WEIR_URL", guarded.admin.url());
             services.environment.put("WEIR_KEY", typed);
@@ -176,7 +175,7 @@ class NodeCommandsTest extends NodeCommandFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"s3cret\rkey", "s3cret\nkey", "s3cret key", "s3cret-k\u00e9y", "\u201cs3cret\u201d"})
-    void a_key_that_is_none_is_not_shown(String typed) throws IOException {
+    void an_invalid_key_is_never_printed(String typed) throws IOException {
         services.environment.put("WEIR_KEY", typed);
         assertThat(run("status", "-v")).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString())

@@ -25,16 +25,16 @@ class PrivilegesTest {
                 "0    | 00000000a80425fb | 00000000a80425fb | CAP_NET_ADMIN and CAP_BPF and CAP_PERFMON missing, which not even root has here",
                 "0    | 00000000a80435fb | 00000000a80435fb | CAP_BPF and CAP_PERFMON missing, which not even root has here",
                 "1000 | 0000000000000000 | 00000000a80435fb | CAP_NET_ADMIN and CAP_BPF and CAP_PERFMON missing, which not even root has here",
-                "0    | 0000000000000000 | 000001ffffffffff | CAP_NET_ADMIN and CAP_BPF and CAP_PERFMON missing, which this root has given up"
+                "0    | 0000000000000000 | 000001ffffffffff | CAP_NET_ADMIN and CAP_BPF and CAP_PERFMON missing, which this root process has dropped"
             })
-    void who_lacks_a_capability_reads_which_and_whether_sudo_helps(
-            String user, String effective, String bounding, String said) {
+    void the_error_names_missing_capabilities_and_suggests_sudo_only_if_it_helps(
+            String user, String effective, String bounding, String message) {
         assertThat(Privileges.missing(status(user, effective, bounding)))
-                .hasValueSatisfying(problem -> assertThat(problem).startsWith(said));
+                .hasValueSatisfying(problem -> assertThat(problem).startsWith(message));
     }
 
     @Test
-    void who_has_what_it_takes_is_not_stopped() {
+    void sufficient_capabilities_are_accepted() {
         assertThat(Privileges.missing(status("0", ALL, ALL))).isEmpty();
         assertThat(Privileges.missing(status("999", "000000c000001000", ALL))).isEmpty();
         assertThat(Privileges.missing(status("0", "0000000000201000", ALL)))
@@ -43,7 +43,7 @@ class PrivilegesTest {
     }
 
     @Test
-    void a_verb_may_take_more() {
+    void a_command_can_require_additional_capabilities() {
         List<String> status = status("999", "000000c000001000", ALL);
         assertThat(Privileges.missing(status, Capability.CAP_SYS_ADMIN))
                 .hasValue("CAP_SYS_ADMIN missing: run it with sudo, or let the unit give it to the user"

@@ -29,7 +29,7 @@ class ReloadCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void reload_says_when_the_named_file_is_not_the_one_that_was_read() {
+    void reload_warns_if_the_given_file_differs_from_the_running_configuration() {
         services.files.put("web.edn", ConfigFile.parse(Rig.WEB, "web.edn"));
         services.files.put("new.edn", ConfigFile.parse(Rig.WEB.replace("10.0.0.3", "10.0.0.4"), "new.edn"));
 
@@ -37,12 +37,11 @@ class ReloadCommandsTest extends NodeCommandFixture {
         assertThat(err.toString()).isEmpty();
         assertThat(run("reload", "-c", "new.edn")).isEqualTo(ExitCode.DONE);
         assertThat(err.toString())
-                .isEqualTo(
-                        "weir: this node does not run new.edn: it has read the file again that it was started with\n");
+                .isEqualTo("weir: this node does not run new.edn: it reloaded the file that it was started with\n");
     }
 
     @Test
-    void reload_asks_by_signal_where_the_node_refuses_the_key_that_its_file_names_now() throws IOException {
+    void reload_falls_back_to_a_signal_if_the_node_refuses_the_new_key() throws IOException {
         Path key = Files.writeString(directory.resolve("key"), "the-next-key");
         String file = Files.createFile(directory.resolve("node.edn")).toString();
         try (Rig guarded = new Rig(Rig.settings(Optional.of(KEY)))) {
@@ -56,7 +55,7 @@ class ReloadCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void reload_asks_by_signal_where_no_node_answers_or_the_pin_path_is_named() throws IOException {
+    void reload_uses_a_signal_if_the_api_is_unreachable_or_a_pin_path_is_given() throws IOException {
         services.files.put("node.edn", node(":port " + closedPort()));
         services.environment.put("WEIR_URL", "");
         assertThat(run("reload", "-c", "node.edn")).as(err.toString()).isEqualTo(ExitCode.DONE);
@@ -70,7 +69,7 @@ class ReloadCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void check_says_what_a_reload_would_change_of_the_node_that_runs() throws IOException {
+    void check_diff_shows_what_a_reload_would_change() throws IOException {
         services.files.put(
                 "other.edn", ConfigFile.parse(Rig.WEB.replace("70", "60").replace("30", "40"), "other.edn"));
 
@@ -90,7 +89,7 @@ class ReloadCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void check_asks_no_node_without_diff_and_says_when_none_runs_with_it() throws IOException {
+    void check_needs_a_running_node_only_with_diff() throws IOException {
         String nowhere = "http://127.0.0.1:" + closedPort();
         services.environment.put("WEIR_URL", nowhere);
         assertThat(run("check", "-c", "any.edn")).isEqualTo(ExitCode.DONE);

@@ -20,11 +20,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Printing revisions, and making them. */
+/** Printing and creating revisions. */
 class RevisionCommandsTest extends NodeCommandFixture {
 
     @Test
-    void a_printed_revision_has_no_control_characters_and_means_the_same() throws IOException {
+    void a_printed_revision_has_no_control_characters_and_parses_to_the_same_configuration() throws IOException {
         String text = Rig.WEB.replaceFirst(":name \"web\"", "$0 :health-check {:type :tcp :send \"a\033[2J\233b\"}\f")
                 + "; \033]0;title\007\n";
         rig.configurations.stored =
@@ -76,7 +76,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void a_restore_does_not_depend_on_the_revision_that_was_saved() throws IOException {
+    void restore_ignores_the_parent_revision_of_the_backup() throws IOException {
         run("history", "current");
         String backup = Files.writeString(directory.resolve("backup.edn"), out.toString())
                 .toString();
@@ -90,7 +90,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void a_backup_with_long_lists_is_larger_than_other_files_and_bodies_and_can_be_restored() throws IOException {
+    void a_backup_with_long_lists_can_be_restored_beyond_the_usual_size_limits() throws IOException {
         String text = "{:proxies []}\n;; weir-list 1 /list lb-1 1 0 " + "A".repeat(9 << 20) + "\n";
         Path backup = Files.writeString(directory.resolve("backup.edn"), text);
 
@@ -109,7 +109,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void a_forced_standby_says_if_it_ends_with_the_next_reboot() {
+    void forced_standby_warns_if_it_cannot_survive_a_reboot() {
         run("standby", "--force");
         assertThat(out.toString()).contains("is in standby").doesNotContain("reboot");
 
@@ -156,7 +156,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.1", "10.0.0.1:any"})
-    void a_target_without_a_port_is_removed_as_it_was_added(String target) {
+    void a_target_without_a_port_is_removed_by_its_address_with_or_without_any(String target) {
         rig.operations.replace(ConfigFile.parse(
                 "{:proxies [{:name \"web\" :listen {:interfaces [\"eth0\"] :ports [80 81]} :default-target [\"10.0.0.1\" \"10.0.0.2\"]}]}",
                 ""));

@@ -46,7 +46,7 @@ class SetupCommandTest {
                 .toArray(String[]::new));
     }
 
-    /** @param lines with semicolons between them */
+    /** @param lines the typed answers, separated by semicolons */
     private int answer(String lines, String... options) {
         services.typed.addAll(List.of(lines.split(";", -1)));
         return run(Stream.concat(Stream.of("setup", "--etc", etc.toString()), Stream.of(options))
@@ -80,7 +80,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void what_options_say_is_not_asked_and_an_empty_answer_takes_the_usual() {
+    void given_options_are_not_asked_for_and_an_empty_answer_takes_the_default() {
         assertThat(answer(";10.0.0.1;10.9.9.9;10.0.0.254;y", "--vip", "192.0.2.80", "--udp", "--peer", "10.0.0.252"))
                 .isZero();
         assertThat(services.prompts).hasSize(4).last().asString().endsWith("[10.9.9.9]: ");
@@ -107,7 +107,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void answers_that_could_not_run_are_asked_for_until_the_input_ends() {
+    void questions_repeat_until_the_input_ends_if_the_configuration_is_invalid() {
         services.refusals = List.of(":4: proxies[0]: wrong");
         assertThat(answer("192.0.2.80;;;10.0.0.1;;", "--yes")).isEqualTo(ExitCode.USAGE);
         assertThat(out.toString()).contains("proxies[0]: wrong");
@@ -135,7 +135,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void the_service_adds_the_VIP_of_a_single_node_but_not_once_that_becomes_one_of_a_pair() throws Exception {
+    void the_addresses_file_has_the_VIP_for_a_single_node_but_not_for_a_pair() throws Exception {
         Path addresses = etc.resolve("weir/addresses");
         assertThat(setup("--yes")).isZero();
         assertThat(services.written.get(addresses)).endsWith("\naddress replace 192.0.2.80/32 dev eth0\n");
@@ -161,7 +161,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void a_pair_gets_a_keyring_once_and_is_told_what_to_do_on_the_other_host() throws Exception {
+    void setup_of_a_pair_creates_the_keyring_once_and_prints_the_peers_command() throws Exception {
         assertThat(setup("--yes", "--peer", "10.0.0.252", "--gateway", "10.0.0.254"))
                 .isZero();
         assertThat(services.written)
@@ -184,11 +184,11 @@ class SetupCommandTest {
     }
 
     @Test
-    void the_service_may_read_a_keyring_that_root_has_copied() throws Exception {
+    void a_keyring_copied_by_root_is_made_readable_for_the_service() throws Exception {
         Path keyring = Files.createDirectories(etc.resolve("weir")).resolve("keyring");
         Files.writeString(keyring, "key");
         Files.setPosixFilePermissions(keyring, PosixFilePermissions.fromString("rw-------"));
-        SetupRequest wish = new SetupRequest(
+        SetupRequest request = new SetupRequest(
                 "web",
                 List.of(IpAddress.parse("192.0.2.80")),
                 List.of("80"),
@@ -201,12 +201,12 @@ class SetupCommandTest {
                 Mode.NAT,
                 List.of(),
                 Optional.empty());
-        new SetupFiles(etc, Setup.of(wish, services.network()), "daemon").write(services);
+        new SetupFiles(etc, Setup.of(request, services.network()), "daemon").write(services);
         assertThat(services.written).containsEntry(keyring, "key");
     }
 
     @Test
-    void what_could_not_run_is_not_written() {
+    void an_invalid_configuration_is_not_written() {
         services.refusals = List.of(":4: proxies[0]: wrong");
         assertThat(setup("--yes")).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString())
@@ -221,14 +221,14 @@ class SetupCommandTest {
     }
 
     @Test
-    void a_name_that_is_too_long_is_refused_with_the_longest_that_is_taken() {
+    void a_name_that_is_too_long_is_refused_with_the_length_limit() {
         assertThat(setup("--dry-run", "--name", "n".repeat(60))).isZero();
         assertThat(setup("--dry-run", "--name", "n".repeat(61))).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString()).contains("--name", "1 to 60");
     }
 
     @Test
-    void what_cannot_be_read_is_refused_by_its_option() {
+    void the_error_for_an_invalid_value_names_its_option() {
         assertThat(run("setup", "--vip", "192.0.2.300", "--target", "10.0.0.1:80"))
                 .isEqualTo(ExitCode.USAGE);
         assertThat(run("setup", "--vip", "192.0.2.80", "--target", "10.0.0.1:http"))
@@ -242,7 +242,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void the_doctor_says_the_most_important_first() {
+    void doctor_lists_problems_before_warnings() {
         services.findings = List.of(
                 Finding.good("kernel"),
                 Finding.warning("no weir runs"),
@@ -260,7 +260,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void manual_pages_have_what_the_help_says() {
+    void manual_pages_are_generated_from_the_help() {
         var pages = new Cli(services, new PrintWriter(out), new PrintWriter(err)).manualPages();
         assertThat(pages).containsKeys("weir", "weir-setup", "weir-doctor", "weir-connections");
         assertThat(pages).doesNotContainKey("weir-demo-server");

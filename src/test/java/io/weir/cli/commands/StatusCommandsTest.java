@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class StatusCommandsTest extends NodeCommandFixture {
 
     @Test
-    void status_shows_sni_routes_and_what_hellos_led_to() throws IOException {
+    void status_shows_sni_routes_and_tls_hello_outcomes() throws IOException {
         rig.routeByName();
 
         assertThat(run("status")).isEqualTo(ExitCode.DONE);
@@ -82,7 +82,7 @@ class StatusCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void ready_tells_scripts_by_its_exit_code() throws IOException {
+    void ready_reports_readiness_by_its_exit_code() throws IOException {
         assertThat(run("ready")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).isEqualTo("ready\n");
 
@@ -96,7 +96,7 @@ class StatusCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void top_elsewhere_than_in_a_terminal_prints_pages_and_ends() throws IOException {
+    void top_without_a_terminal_prints_pages_and_exits() throws IOException {
         count();
         assertThat(run("top", "-n", "2", "--interval", "0.1")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())

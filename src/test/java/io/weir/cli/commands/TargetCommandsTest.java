@@ -42,7 +42,7 @@ class TargetCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void a_wait_takes_up_a_drain_that_is_under_way_or_complete() throws Exception {
+    void drain_wait_accepts_a_drain_that_is_already_running_or_complete() throws Exception {
         rig.active.set(2);
         assertThat(run("drain", FIRST.toString())).isEqualTo(ExitCode.DONE);
         assertThat(run("drain", FIRST.toString())).isEqualTo(ExitCode.FAILED);
@@ -59,7 +59,7 @@ class TargetCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void a_wait_goes_on_when_the_node_answers_again() throws Exception {
+    void drain_wait_survives_a_restart_of_the_node() throws Exception {
         AtomicInteger requests = new AtomicInteger();
         HttpServer node =
                 HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", call -> {
@@ -86,7 +86,7 @@ class TargetCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void a_drain_that_times_out_or_is_undone_is_exit_code_1() throws Exception {
+    void drain_wait_exits_with_1_after_a_timeout_or_an_undrain() throws Exception {
         rig.active.set(3);
         assertThat(run("drain", FIRST.toString(), "--wait", "--timeout", "1", "--proxy", "web"))
                 .isEqualTo(ExitCode.FAILED);
@@ -99,16 +99,16 @@ class TargetCommandsTest extends NodeCommandFixture {
         });
         assertThat(run("drain", FIRST.toString(), "--wait")).isEqualTo(ExitCode.FAILED);
         undoes.join();
-        assertThat(out.toString() + err).containsAnyOf("cancelled", "was undone before it was over");
+        assertThat(out.toString() + err).containsAnyOf("cancelled", "was cancelled before it completed");
     }
 
     @Test
-    void a_drain_says_whose_connections_are_not_counted_yet() throws Exception {
+    void drain_names_the_peers_whose_connections_are_not_counted_yet() throws Exception {
         rig.waitFor(new NodeId("lb-2"), new NodeId("lb-3"));
         assertThat(run("drain", FIRST.toString())).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
                 .containsPattern("10.0.0.1:8080 +web +draining +0 +0 ")
-                .endsWith("\nwithout connections at lb-2, lb-3, which are not counted yet\n");
+                .endsWith("\nnot counted yet: the connections at lb-2, lb-3\n");
 
         assertThat(run("undrain", FIRST.toString())).isEqualTo(ExitCode.DONE);
         assertThat(run("drain", FIRST.toString(), "--wait", "--timeout", "1")).isEqualTo(ExitCode.FAILED);
@@ -116,11 +116,11 @@ class TargetCommandsTest extends NodeCommandFixture {
                 .startsWith("10.0.0.1:8080 gets no new connections; 0 left, and those at lb-2, lb-3, which are being"
                         + " counted\n")
                 .containsPattern("web +timeout +0 ")
-                .endsWith("\nwithout connections at lb-2, lb-3, which are not counted yet\n");
+                .endsWith("\nnot counted yet: the connections at lb-2, lb-3\n");
     }
 
     @Test
-    void without_wait_a_drain_is_told_and_goes_on() throws IOException {
+    void drain_without_wait_returns_while_the_drain_continues() throws IOException {
         rig.active.set(1);
         JsonNode drains = json("drain", FIRST.toString(), "--timeout", "90", "--json");
 
@@ -133,7 +133,7 @@ class TargetCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void undrain_of_a_target_that_is_declared_unhealthy_says_how_to_bring_it_back() {
+    void undrain_of_a_target_forced_unhealthy_suggests_force_auto() {
         assertThat(run("health", "web", "10.0.0.1:8080", "--force", "unhealthy"))
                 .isZero();
         assertThat(run("undrain", "10.0.0.1:8080")).isEqualTo(1);
@@ -174,14 +174,14 @@ class TargetCommandsTest extends NodeCommandFixture {
                 "--verify-tls --host a.example:80 --port 0   | port:",
                 "--timeout-ms 100 --expected-codes 200,99    | expected-codes[1]:"
             })
-    void the_settings_of_a_trial_follow_the_rules_of_the_configuration(String options, String wrong) {
+    void check_options_are_validated_like_configuration_keys(String options, String wrong) {
         String arguments = "health web " + FIRST + " --check " + options;
         assertThat(run(arguments.split(" "))).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString()).startsWith("weir: " + wrong);
     }
 
     @Test
-    void where_nodes_divide_the_checks_health_says_who_checks_a_target() {
+    void health_shows_the_checking_nodes_if_checks_are_shared() {
         rig.elsewhere.put(new ProxyTarget("web", FIRST), Set.of(new NodeId("lb-2"), new NodeId("lb-3")));
 
         assertThat(run("health", "web", FIRST.toString())).isEqualTo(ExitCode.DONE);

@@ -18,7 +18,7 @@ class DemoTrafficTest {
     private static final int CHUNKS = 4;
 
     @Test
-    void a_download_that_arrives_as_it_was_sent_is_accepted() throws Exception {
+    void an_intact_download_is_accepted() throws Exception {
         assertThat(download(chunk -> chunk)).isEmpty();
     }
 
@@ -38,7 +38,7 @@ class DemoTrafficTest {
     }
 
     @Test
-    void an_answer_to_another_source_than_the_VIP_is_refused() throws Exception {
+    void the_client_fails_if_the_server_saw_a_source_other_than_the_VIP() throws Exception {
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Thread answering = answer(
                     server,

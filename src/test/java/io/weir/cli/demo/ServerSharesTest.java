@@ -21,7 +21,7 @@ class ServerSharesTest {
         "500, 500, 0, false",
         "0, 0, 0, false"
     })
-    void counts_follow_the_weights_or_do_not(int first, int second, int third, boolean follows) {
+    void only_counts_close_to_the_weights_pass(int first, int second, int third, boolean follows) {
         List<String> lines = List.of("web-1 " + first, "web-2 " + second, "web-3 " + third);
         assertThat(ServerShares.parse(lines, WEIGHTS).followsWeights()).isEqualTo(follows);
     }
@@ -34,13 +34,13 @@ class ServerSharesTest {
     }
 
     @Test
-    void the_name_of_a_server_ends_where_its_share_ends() {
+    void server_names_are_aligned_with_their_shares() {
         assertThat(ServerShares.heads(WEIGHTS)).isEqualTo("   web-1   web-2   web-3");
         assertThat(ServerShares.ofWeights(WEIGHTS).shares()).isEqualTo("    50.0    30.0    20.0");
     }
 
     @Test
-    void an_answer_of_nobody_we_know_is_refused() {
+    void a_count_for_an_unknown_server_is_refused() {
         assertThatThrownBy(() -> ServerShares.parse(List.of("refused 10"), WEIGHTS))
                 .isInstanceOf(DemoFailure.class)
                 .hasMessageContaining("refused 10");

@@ -41,7 +41,7 @@ class RoomCheckTest {
                 .collect(Collectors.joining());
     }
 
-    /** @param targets of each route; # is its number */
+    /** @param targets the targets of each route; # is replaced with the route's number */
     private Path file(int routes, String targets) throws IOException {
         String route = "{:sni-hostname \"n#.example\" :targets [" + targets + "]}\n";
 
@@ -66,18 +66,18 @@ class RoomCheckTest {
     @Tag("slow")
     @ParameterizedTest
     @CsvSource({"6000, " + PAIR + ", slots are taken", "16383, {:ip \"10.0.0.1\" :port #}, no room for target"})
-    void what_has_no_room_is_refused_in_the_words_of_a_start(int routes, String targets, String why)
-            throws IOException {
+    void check_refuses_an_oversized_configuration_with_the_same_message_as_a_start(
+            int routes, String targets, String why) throws IOException {
         Path file = file(routes, targets);
-        String said = catchThrowableOfType(CommandFailure.class, () -> program.check(file))
+        String message = catchThrowableOfType(CommandFailure.class, () -> program.check(file))
                 .problems()
                 .getFirst();
 
-        assertThat(said).startsWith("proxy 'web', route for n").contains(why);
+        assertThat(message).startsWith("proxy 'web', route for n").contains(why);
         try (Engine engine = new Engine(new MemoryDataplane(), _ -> 0, TargetCounters.NONE).start()) {
             engine.tell(new Event.LinksChanged(Map.of("elsewhere0", new Event.Link(2))));
             assertThatThrownBy(engine.submit(new Event.Apply(ConfigFile.load(file)))::join)
-                    .hasRootCauseMessage(said);
+                    .hasRootCauseMessage(message);
         }
     }
 
@@ -89,14 +89,14 @@ class RoomCheckTest {
 
     @Tag("slow")
     @Test
-    void what_depends_on_the_addresses_of_host_names_is_a_warning() throws IOException {
+    void a_lack_of_room_that_depends_on_dns_results_is_only_a_warning() throws IOException {
         assertThat(program.check(file(6000, PAIR.replace(":ip \"10.0.0.2\"", ":host \"app.example\"")))
                         .warnings())
                 .anySatisfy(line -> assertThat(line).contains("if each host name", "slots are taken"));
     }
 
     @Test
-    void the_doctor_finds_a_shortage_and_goes_on() throws IOException {
+    void doctor_reports_a_lack_of_room_and_continues_its_checks() throws IOException {
         Path file = Files.writeString(
                 directory.resolve("weir.edn"), """
                 {:proxies [{:name "web" :listen {:interfaces [%s] :ports [%s]} :default-target {:host "a.invalid" :port 1}}]}

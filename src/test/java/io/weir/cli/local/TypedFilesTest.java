@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The files that a configuration names, as people save and confuse them. */
+/** Key and certificate files in unusual encodings, and with common mistakes. */
 class TypedFilesTest {
 
     private static final String KEY = "a-key-for-tests-1";
@@ -34,7 +34,7 @@ class TypedFilesTest {
 
     private final LocalServices program = new LocalServices();
 
-    /** Pairs of an RSA, an EC and an Ed25519 key, and files that are made of them. */
+    /** Creates RSA, EC and Ed25519 keys with certificates, and files that combine them. */
     @BeforeAll
     static void make() throws IOException {
         for (String kind : new String[] {"rsa:2048", "ec -pkeyopt ec_paramgen_curve:P-256", "ed25519"}) {
@@ -89,7 +89,7 @@ class TypedFilesTest {
         "rsa.der, rsa.key",
         "none.crt, none.key",
     })
-    void a_certificate_with_its_own_key_is_taken(String certificate, String key) throws IOException {
+    void a_certificate_with_a_matching_key_is_accepted(String certificate, String key) throws IOException {
         Path config =
                 config(":admin-api {:enabled true :tls {:cert \"DIR/" + certificate + "\" :key \"DIR/" + key + "\"}}");
 
@@ -109,7 +109,7 @@ class TypedFilesTest {
                 "rsa.crt | rsa.crt | the TLS key DIR/rsa.crt has no 'BEGIN PRIVATE KEY': name the PEM file that has the key",
                 "rsa.crt | old.key | the TLS key DIR/old.key has no 'BEGIN PRIVATE KEY': convert it with openssl pkcs8 -topk8 -nocrypt -in DIR/old.key",
             })
-    void a_pair_that_cannot_work_is_refused_with_its_line(String certificate, String key, String why)
+    void an_unusable_certificate_or_key_is_refused_with_its_line_number(String certificate, String key, String why)
             throws IOException {
         Path config = config(
                 ":admin-api {:enabled true\n :tls {:cert \"DIR/" + certificate + "\" :key \"DIR/" + key + "\"}}");
@@ -168,7 +168,7 @@ class TypedFilesTest {
     }
 
     @Test
-    void a_key_that_stands_where_its_file_is_meant_is_not_shown() throws IOException {
+    void a_key_given_in_place_of_a_file_name_is_not_printed() throws IOException {
         Path config = config(":admin-api {:enabled true :api-key-file \"s3cret-key-0123\"}");
 
         assertThat(String.join("\n", program.missingOnHost(program.load(config).desired())))

@@ -25,7 +25,7 @@ class ManualPagesTest {
     }
 
     @Test
-    void no_line_of_a_text_is_a_request() {
+    void text_is_escaped_so_that_no_line_is_a_roff_request() {
         assertThat(ManualPages.text(".profile\n'a' \\ `b`\n-c")).isEqualTo("\\&.profile\n\\&'a' \\e b\n\\-c");
     }
 }

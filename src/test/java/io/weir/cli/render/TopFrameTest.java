@@ -20,7 +20,7 @@ class TopFrameTest {
              "volume":{"active":%d,"packets-to-target":%d,"bytes-to-target":%d,"packets-to-client":0,"bytes-to-client":0}}
             """;
 
-    private static TopFrame.Sample look(long seconds, String... rows) throws IOException {
+    private static TopFrame.Sample sample(long seconds, String... rows) throws IOException {
         String json = "[" + String.join(",", rows) + "]";
         return new TopFrame.Sample(
                 seconds * 1_000_000_000,
@@ -34,8 +34,8 @@ class TopFrameTest {
 
     private static TopFrame three() throws IOException {
         return TopFrame.between(
-                look(10, row("a", "t1", 0, 1, 0, 0), row("a", "t2", 0, 2, 0, 0), row("b", "t3", 0, 3, 0, 0)),
-                look(
+                sample(10, row("a", "t1", 0, 1, 0, 0), row("a", "t2", 0, 2, 0, 0), row("b", "t3", 0, 3, 0, 0)),
+                sample(
                         12,
                         row("a", "t1", 20, 1, 10, 9000),
                         row("a", "t2", 10, 5, 40, 2),
@@ -51,14 +51,14 @@ class TopFrameTest {
         "PACKETS, false, t2 t3 t1",
         "TARGET, false, t1 t2 t3"
     })
-    void the_busiest_comes_first(TopRow.Order order, boolean reversed, String targets) throws IOException {
+    void rows_are_sorted_in_the_chosen_order(TopRow.Order order, boolean reversed, String targets) throws IOException {
         assertThat(three().sorted(order, reversed).targets())
                 .extracting(TopRow::targetId)
                 .containsExactly(targets.split(" "));
     }
 
     @Test
-    void rates_are_what_was_counted_in_between_by_the_second() throws IOException {
+    void rates_are_counter_differences_per_second() throws IOException {
         assertThat(three().lines("head", TopRow.Order.NEW, false, 100, 24))
                 .containsExactly(
                         "head",
@@ -89,13 +89,14 @@ class TopFrameTest {
 
     private static TopFrame.Sample failing(long seconds, int atTarget, int unserved) throws IOException {
         TopFrame.Sample sample =
-                look(seconds, row("a", "t1", 0, 1, 0, 0).replaceFirst("\\{", "{\"failed\":" + atTarget + ","));
+                sample(seconds, row("a", "t1", 0, 1, 0, 0).replaceFirst("\\{", "{\"failed\":" + atTarget + ","));
         return new TopFrame.Sample(sample.nanos(), sample.targets(), Map.of("b", (long) unserved));
     }
 
     @Test
-    void a_counter_that_began_anew_is_no_negative_rate() throws IOException {
-        TopFrame frame = TopFrame.between(look(1, row("a", "t", 100, 0, 50, 50)), look(2, row("a", "t", 3, 0, 5, 7)));
+    void a_counter_reset_does_not_give_a_negative_rate() throws IOException {
+        TopFrame frame =
+                TopFrame.between(sample(1, row("a", "t", 100, 0, 50, 50)), sample(2, row("a", "t", 3, 0, 5, 7)));
         assertThat(frame.targets().getFirst().openedPerSec()).isEqualTo(3);
         assertThat(frame.targets().getFirst().bytesToTargetPerSec()).isEqualTo(7);
     }
@@ -103,18 +104,18 @@ class TopFrameTest {
     @Test
     void a_target_of_several_groups_is_one_row_and_the_rows_of_several_proxies_add_up() throws IOException {
         String[] rows = {row("a", "t", 0, 4, 0, 0), row("a", "t", 0, 4, 0, 0), row("b", "t", 0, 3, 0, 0)};
-        TopFrame frame = TopFrame.between(look(1, rows), look(2, rows));
+        TopFrame frame = TopFrame.between(sample(1, rows), sample(2, rows));
         assertThat(frame.targets()).hasSize(2);
         assertThat(frame.lines("", TopRow.Order.NEW, false, 80, 24).get(1)).contains(" 7 active");
     }
 
     @Test
-    void a_small_page_is_never_exceeded() throws IOException {
+    void output_is_cut_to_the_terminal_size() throws IOException {
         String[] rows = new String[100];
         for (int i = 0; i < rows.length; i++) {
             rows[i] = row("a-proxy-with-a-long-name", "[2001:db8::" + (100 + i) + "]:8080", i, i, i, i);
         }
-        TopFrame frame = TopFrame.between(look(1, rows), look(2, rows));
+        TopFrame frame = TopFrame.between(sample(1, rows), sample(2, rows));
         List<String> lines = frame.lines("h".repeat(200), TopRow.Order.NEW, false, 40, 10);
         assertThat(lines).hasSize(10).allMatch(line -> line.length() <= 40);
         assertThat(lines.getLast()).isEqualTo("and 95 more");
