@@ -42,10 +42,7 @@ import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The process that {@code weir run} starts: a {@link Node} with configuration reloads, and with the admin API and the
- * metrics listener if they are enabled.
- */
+/** The process that {@code weir run} starts: a {@link Node} with reloads, the admin API and the metrics listener. */
 public final class Daemon implements RunningNode, Configurations {
 
     private static final Logger LOG = LoggerFactory.getLogger(Daemon.class);
@@ -159,9 +156,7 @@ public final class Daemon implements RunningNode, Configurations {
         requests.request("the file has changed");
     }
 
-    /**
-     * Requests a reload if the file has changed during the start. Changes in the content of client lists are ignored.
-     */
+    /** Requests a reload if the file has changed during the start, except in the content of client lists. */
     private void reloadIfChanged(ConfigSource from) {
         try {
             if (reload.preview(from.read()).stream()

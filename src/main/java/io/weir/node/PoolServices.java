@@ -14,10 +14,7 @@ import io.weir.stats.DataPathCounts;
 import java.time.Duration;
 import java.util.Optional;
 
-/**
- * Background tasks for target pools: the exchange of stored persistence, connection resets and {@code :notify}
- * programs.
- */
+/** Background tasks for target pools: stored persistence, connection resets and {@code :notify} programs. */
 final class PoolServices implements AutoCloseable {
 
     private static final long ROUND_MS = 500;
@@ -25,10 +22,7 @@ final class PoolServices implements AutoCloseable {
     /** If no proxy uses stored persistence, a round only expires leftover entries, so rounds can be rare. */
     private static final long IDLE_ROUND_MS = 60_000;
 
-    /**
-     * The pause after a round is at least this multiple of the round's duration, which limits the cost of a large
-     * table.
-     */
+    /** The minimum pause after a round, as a multiple of its duration. This limits the cost of a large table. */
     private static final int PAUSE_FACTOR = 10;
 
     private final Engine engine;

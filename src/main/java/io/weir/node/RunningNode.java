@@ -8,9 +8,7 @@ import java.util.Optional;
 /** A running node, as the command line sees it. */
 public interface RunningNode extends AutoCloseable {
 
-    /**
-     * Waits for the first health checks, then reports readiness to systemd. Another thread may stop the node meanwhile.
-     */
+    /** Waits for the first health checks, then notifies systemd. Another thread may stop the node meanwhile. */
     void awaitReady();
 
     /** The active configuration, which can differ from the file. Empty if it is not known. */
@@ -21,10 +19,7 @@ public interface RunningNode extends AutoCloseable {
     /** One line for each interface, with the mode in which the data path is attached. */
     List<String> attachments();
 
-    /**
-     * Handles SIGHUP: opens the log files again after a log rotation, and reloads the configuration file. Does not
-     * wait.
-     */
+    /** Handles SIGHUP: reopens the log files, and requests a reload of the configuration without waiting for it. */
     void onHangup();
 
     /** Stops the node. The data path keeps forwarding, unless the settings have {@code :on-stop :detach}. */

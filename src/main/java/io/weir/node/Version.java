@@ -9,10 +9,7 @@ import picocli.CommandLine.IVersionProvider;
 /** The version that the build has recorded. */
 public final class Version implements IVersionProvider {
 
-    /**
-     * The version, such as {@code 0.1.0}. In an installed package, this is the package version, which also identifies
-     * the snapshot.
-     */
+    /** The version, such as {@code 0.1.0}. A package reports its own version, which also identifies a snapshot. */
     public static String text() {
         return Optional.ofNullable(System.getProperty("weir.package.version")).orElseGet(Version::built);
     }

@@ -50,10 +50,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
     private Optional<VipFile> vips = Optional.empty();
     private volatile boolean isStandby;
 
-    /**
-     * Set before the peers are queried, and visible to them, so that two nodes cannot enter standby relying on each
-     * other.
-     */
+    /** Published before the peers are queried, so that two nodes cannot enter standby relying on each other. */
     private volatile boolean isLeaving;
 
     VipReadiness(Node node, Path pinPath) {

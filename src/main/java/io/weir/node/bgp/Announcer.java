@@ -79,10 +79,7 @@ public final class Announcer implements AutoCloseable {
         status = settings.enabled() ? Bird.status(settings, vips) : BgpStatus.NONE;
     }
 
-    /**
-     * Routers route by address and not by port, so a VIP is withheld if any of its proxies requires a healthy target
-     * and has none.
-     */
+    /** Routes have no ports, so a VIP is withheld if any of its proxies requires a healthy target and has none. */
     static List<Vip> vips(Snapshot snapshot, Optional<String> unready) {
         Map<IpAddress, Optional<String>> withheld = new TreeMap<>();
         for (ProxyStatus proxy : snapshot.proxies()) {

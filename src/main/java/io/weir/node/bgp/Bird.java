@@ -170,9 +170,7 @@ public final class Bird {
                 .toList();
     }
 
-    /**
-     * Extracts the BGP sessions from the output of {@code show protocols all}. Their exported routes are left empty.
-     */
+    /** Extracts the BGP sessions, without their routes, from the output of {@code show protocols all}. */
     static List<Session> parse(String protocols) {
         return Stream.of(PROTOCOL.split(protocols))
                 .flatMap(protocol -> field(protocol, "BGP state").stream()

@@ -43,15 +43,10 @@ public final class ConnectionResets {
     private final DataPathCounts counts;
     private Snapshot seen = Snapshot.NONE;
 
-    /**
-     * The connection count of each failed or removed target at the last check. The flow table is scanned again only if
-     * a count rises.
-     */
+    /** The last connection count of each failed or removed target. Only a higher count causes another scan. */
     private Map<Place, Long> countsAtLastScan = Map.of();
 
-    /**
-     * The failed targets that still received new connections at the last check, because no other target was available.
-     */
+    /** The failed targets that still got new connections at the last check, because no other was available. */
     private Set<Place> lastResorts = Set.of();
 
     public ConnectionResets(Engine engine, TrackedFlows flows, DataPathCounts counts) {

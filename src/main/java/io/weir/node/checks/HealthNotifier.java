@@ -23,9 +23,7 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Runs a proxy's {@code :notify} program when the health of one of its targets changes. The programs run one at a time.
- */
+/** Runs a proxy's {@code :notify} program when the health of a target changes. Programs run one at a time. */
 public final class HealthNotifier {
     private static final Logger LOG = LoggerFactory.getLogger(HealthNotifier.class);
 

@@ -156,10 +156,7 @@ final class NameLookups implements AutoCloseable {
         }
     }
 
-    /**
-     * Resolves all names again if the local resolver files, such as /etc/hosts, have changed. Call it about once a
-     * second.
-     */
+    /** Resolves all names again if /etc/hosts has changed. Call it about once a second. */
     void followFiles() {
         Object present = resolver.localVersion();
         if (!present.equals(localVersion)) {

@@ -30,10 +30,7 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Decides which configured targets this node checks, and reports the results to the engine. In a cluster, peers may check
- * some of the targets instead.
- */
+/** Runs the health checks that are not assigned to peers, and reports the results to the engine. */
 final class TargetChecks implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(TargetChecks.class);
@@ -143,10 +140,7 @@ final class TargetChecks implements AutoCloseable {
         listener.accept(enabledChecks(probes));
     }
 
-    /**
-     * Reports a target's status again if the engine has forgotten it. This happens when a target is removed and added
-     * back between two updates.
-     */
+    /** Repeats the status of targets that the engine forgot because they were removed and added between updates. */
     private void reportForgotten(CheckResults results) {
         prober.reportAgain(local.keySet().stream()
                 .filter(target -> results.status(target) == HealthTrack.Status.UNKNOWN)

@@ -32,10 +32,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The health checks and name lookups of a node. A background task keeps both in line with the engine's configured
- * targets.
- */
+/** The health checks and name lookups of a node. A background task keeps both in line with the configuration. */
 public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(TargetProbes.class);
@@ -121,10 +118,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         return hasFirstResults ? Optional.empty() : Optional.of("the first health checks have no results yet");
     }
 
-    /**
-     * Waits until {@link #firstChecks} is empty, but at most a minute, so that unresponsive targets cannot block a
-     * start.
-     */
+    /** Waits until {@link #firstChecks} is empty, but at most a minute, so that slow targets cannot block a start. */
     public void awaitFirstChecks() {
         try {
             long deadline = engine.now() + Duration.ofMinutes(1).toMillis();
@@ -142,10 +136,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         checks.listen(listener);
     }
 
-    /**
-     * When peers stop checking a target, this node checks it immediately. A target that peers take over keeps its
-     * status.
-     */
+    /** A target that peers stop checking is checked here immediately. A target they take over keeps its status. */
     @Override
     public void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {
         checks.setCheckedByPeers(targets);

@@ -69,9 +69,7 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
         }
     }
 
-    /**
-     * Returns the current status of a drain. If its target was removed or drained again, the drain counts as cancelled.
-     */
+    /** The current status of a drain. If its target was removed or drained again, the drain counts as cancelled. */
     private DrainStatus current(DrainStatus last, Conditions conditions) {
         if (!isUnderWay(last)) {
             return last;

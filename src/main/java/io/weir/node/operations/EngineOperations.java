@@ -68,10 +68,7 @@ public class EngineOperations implements Operations {
         return outcome(resolve(desired.proxies().stream().flatMap(Proxy::hosts)), new Event.Replace(desired));
     }
 
-    /**
-     * Changes one weight atomically, so that a concurrent change of the same group is not lost. See {@link
-     * Event.SetWeight}.
-     */
+    /** Changes one weight atomically, so that a concurrent change of the same group is not lost. */
     public void setWeight(String proxy, Optional<Source> source, Optional<String> hostname, String target, int weight) {
         change(Stream.empty(), new Event.SetWeight(proxy, source, hostname, target, weight));
     }
@@ -193,10 +190,7 @@ public class EngineOperations implements Operations {
         engine.close();
     }
 
-    /**
-     * Resolves host names in the caller's thread, so that a slow DNS server does not block the engine. Known names keep their
-     * addresses.
-     */
+    /** Resolves names outside the engine's thread, so that slow DNS cannot block the engine. */
     private Event.NamesResolved resolve(Stream<String> hosts) {
         Map<String, CompletableFuture<List<IpAddress>>> answers = new HashMap<>();
         hosts.forEach(host -> answers.computeIfAbsent(

@@ -79,9 +79,7 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
         return new FactStatus(shared.undrawn(), shared.counts());
     }
 
-    /**
-     * The number of flows taken over from peers. The data path counts each as one packet with the reason "promoted".
-     */
+    /** The number of flows taken over from peers. The data path counts one "promoted" packet for each. */
     private long promoted() {
         return counts.verdicts().stream()
                 .filter(verdict -> verdict.reason().equals("promoted"))
@@ -110,9 +108,7 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    /**
-     * Reads the live peers last, so that a peer that has just died is neither waited for nor counted as synchronised.
-     */
+    /** Reads the live peers last, so that a peer that has just died is neither awaited nor counted as in sync. */
     private SyncResult syncResult(Set<NodeId> asked) {
         Set<NodeId> undrawn = service.facts().undrawn();
         ReplicationStatus flows = service.replication();

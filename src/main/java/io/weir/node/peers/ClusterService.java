@@ -167,10 +167,7 @@ public final class ClusterService implements AutoCloseable {
                 .orElseGet(() -> ReplicationStatus.unshared(unreplicatedFlows.getAsLong()));
     }
 
-    /**
-     * Compares flows with all peers now. Completes when the comparison has started, or at once if flows are not
-     * replicated.
-     */
+    /** Compares flows with all peers now. Completes when the comparison starts, or at once without replication. */
     CompletableFuture<Void> compareFlows() {
         return flows.map(ReplicationThread::compareNow).orElseGet(() -> CompletableFuture.completedFuture(null));
     }
@@ -248,10 +245,7 @@ public final class ClusterService implements AutoCloseable {
         membership.start();
     }
 
-    /**
-     * Waits for the next snapshot. If its targets or proxies have changed, requests the peers' flows again whose target
-     * or proxy was unknown.
-     */
+    /** After a change of targets or proxies, requests again the peers' flows whose target or proxy was unknown. */
     private void awaitConfiguration(Engine engine, ReplicationThread replication) throws InterruptedException {
         Snapshot before = seen;
         seen = engine.awaitAfter(before.generation(), Duration.ofSeconds(1));

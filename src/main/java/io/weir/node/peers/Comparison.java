@@ -21,10 +21,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * Compares this node's configuration with those of its peers. Nodes exchange a fingerprint every second, and the full
- * text on request.
- */
+/** Compares configurations with the peers: a fingerprint is sent every second, and the full text on request. */
 final class Comparison implements AutoCloseable {
 
     private static final long TIMEOUT_SECONDS = 10;

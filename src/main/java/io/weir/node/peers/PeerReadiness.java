@@ -17,10 +17,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
-/**
- * The readiness that each live peer reports in a handshake. Peers of earlier versions report none, and count as in
- * service.
- */
+/** The readiness that each live peer reports. Peers of earlier versions report none, and count as in service. */
 record PeerReadiness(Map<NodeId, Standing> standings) {
 
     /** Queries all live peers. A peer that does not respond within a few seconds is omitted. */

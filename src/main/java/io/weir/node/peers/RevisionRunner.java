@@ -68,10 +68,7 @@ final class RevisionRunner implements Runner {
         running.ifPresent(revision -> record(revision, start.desired()));
     }
 
-    /**
-     * Records for the next start: the revision, its unresolved names, and the client lists that the revision does not
-     * contain.
-     */
+    /** Records for the next start: the revision, its unresolved names, and the client lists that it lacks. */
     private void record(Revision revision, Desired desired) {
         Map<Path, Prefixes> unstored = StoredList.usedBy(desired);
         unstored.keySet().removeAll(StoredList.in(revision.text(), "").keySet());

@@ -36,10 +36,7 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Converts the requests of operators and programs into revisions, and provides the thread and the clock for the {@link
- * Agreement}.
- */
+/** Converts change requests into revisions, and provides the thread and the clock for the {@link Agreement}. */
 public final class RevisionService implements Revisions, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(RevisionService.class);
@@ -177,10 +174,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
         });
     }
 
-    /**
-     * Finds the default target of a rollback. Refuses after an automatic rollback, because a manual rollback a second
-     * later would restore the bad change.
-     */
+    /** The default target of a rollback. Refused after an automatic rollback, or the bad change would return. */
     private Header previous() {
         List<Header> chain = view.history().chain();
         if (!chain.isEmpty()

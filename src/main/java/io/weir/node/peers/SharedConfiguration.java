@@ -119,10 +119,7 @@ public final class SharedConfiguration implements AutoCloseable {
         return revisions;
     }
 
-    /**
-     * The changes from this node's configuration to that of each live peer, by peer name. Empty for a peer that does
-     * not respond.
-     */
+    /** The differences to each live peer's configuration, by peer name. Empty for a peer that does not respond. */
     public Map<String, Optional<List<Change>>> differences() {
         Map<String, Optional<List<Change>>> found = new TreeMap<>();
         membership.ifPresent(members -> members.present().stream()

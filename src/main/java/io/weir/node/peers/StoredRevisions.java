@@ -204,10 +204,7 @@ public record StoredRevisions(
         return warnings;
     }
 
-    /**
-     * Stores the first revision. Call this only once the node runs it, so that a file that fails to start can still be
-     * corrected.
-     */
+    /** Stores the first revision. Call this only once it runs, so that a file that fails to start can be corrected. */
     void storeFirst(Desired own) {
         try {
             if (revision.isPresent() && files.list().isEmpty()) {

@@ -18,10 +18,7 @@ import java.util.regex.Pattern;
  */
 final class VipRoles {
 
-    /**
-     * Bounds the memory use, because anyone who can write to the FIFO can add instances. Real configurations have far
-     * fewer.
-     */
+    /** Bounds the memory use, because anyone who can write to the FIFO can add instances. */
     private static final int MAX_INSTANCES = 256;
 
     private static final Pattern LINE =
@@ -44,10 +41,7 @@ final class VipRoles {
         roles = Collections.unmodifiableSortedMap(new TreeMap<>(known));
     }
 
-    /**
-     * Processes one line, and returns the change of a role, if any. Lines of sync groups are ignored, because
-     * keepalived also reports their instances.
-     */
+    /** Returns the role change that a line causes. Sync groups are ignored: keepalived reports their instances too. */
     Optional<VipNotice> accept(String line, long now) {
         Matcher words = LINE.matcher(line);
         Optional<Told> reported = words.matches() ? Told.of(words.group(3)) : Optional.empty();

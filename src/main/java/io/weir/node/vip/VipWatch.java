@@ -31,9 +31,7 @@ public final class VipWatch implements AutoCloseable {
     private volatile Optional<NotifyFifo> fifo = Optional.empty();
     private Optional<Path> path = Optional.empty();
 
-    /**
-     * Whether the roles come from keepalived's reports and are not inferred. Changed under the lock of {@link #roles}.
-     */
+    /** Whether the roles were reported by keepalived, not inferred. Changed under the lock of {@link #roles}. */
     private volatile boolean isReported;
 
     private volatile Optional<String> missingReports = Optional.empty();
