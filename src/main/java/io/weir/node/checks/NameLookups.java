@@ -16,13 +16,11 @@ import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.model.Settings;
 import io.weir.model.SourceRoute.Source;
-import io.weir.model.Subscription;
 import io.weir.probe.NameResolver;
 import io.weir.probe.NameStatus;
 import io.weir.probe.NameWatch;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -31,7 +29,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -44,8 +41,8 @@ final class NameLookups implements AutoCloseable {
 
     private final Engine engine;
     private final NameResolver resolver;
-    private final NameWatch watch;
-    private final Feed<NameStatus> results = new Feed<>();
+    final NameWatch watch;
+    final Feed<NameStatus> results = new Feed<>();
     private Object localVersion;
 
     /** @param dnsCache the cache file for the last addresses, if there is one */
@@ -214,18 +211,6 @@ final class NameLookups implements AutoCloseable {
     /** Whether the last lookup of a name found addresses; empty if the name is not watched. */
     Optional<Boolean> isResolved(String host) {
         return watch.status(host).map(status -> status.consecutiveFailures() == 0 && !status.isUnresolved());
-    }
-
-    Collection<NameStatus> statuses() {
-        return watch.statuses().values();
-    }
-
-    Optional<CompletionStage<NameStatus>> resolveNow(String host) {
-        return watch.resolveNow(host);
-    }
-
-    Subscription<NameStatus> subscribe(int capacity) {
-        return results.subscribe(capacity);
     }
 
     @Override

@@ -37,8 +37,8 @@ final class TargetChecks implements AutoCloseable {
 
     private final Engine engine;
     private final HealthChecks checks;
-    private final CheckLatencies latencies = new CheckLatencies();
-    private final HealthProber prober;
+    final CheckLatencies latencies = new CheckLatencies();
+    final HealthProber prober;
 
     /** The checks of all configured targets, including those that peers run. */
     private volatile Map<ProxyTarget, Probe> configured = Map.of();
@@ -64,10 +64,6 @@ final class TargetChecks implements AutoCloseable {
                 detours,
                 () -> engine.snapshot().settings().map(Settings::commands).orElse(Map.of()));
         this.prober = new HealthProber(new EngineReporter(engine, latencies), checks);
-    }
-
-    void start() {
-        prober.start();
     }
 
     /**
@@ -178,10 +174,6 @@ final class TargetChecks implements AutoCloseable {
         return checkedByPeers.getOrDefault(target, Set.of());
     }
 
-    void checkAnew(Set<ProxyTarget> targets) {
-        prober.checkAnew(targets);
-    }
-
     /** Checks a target now; empty if it is not configured to be checked. */
     Optional<CompletionStage<CheckResult>> checkNow(ProxyTarget target) {
         return prober.checkNow(target).or(() -> checkOnce(target));
@@ -191,14 +183,6 @@ final class TargetChecks implements AutoCloseable {
     private Optional<CompletionStage<CheckResult>> checkOnce(ProxyTarget target) {
         return Optional.ofNullable(configured.get(target))
                 .map(probe -> checks.start(probe).minimalCompletionStage());
-    }
-
-    Map<ProxyTarget, HealthProber.Standing> standings() {
-        return prober.standings();
-    }
-
-    CheckLatencies latencies() {
-        return latencies;
     }
 
     @Override

@@ -49,10 +49,6 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     private volatile boolean hasFirstResults;
 
     /** @param dnsCache the cache file for the last addresses of names, if there is one */
-    public TargetProbes(Engine engine, NameResolver resolver, Optional<Path> dnsCache) {
-        this(engine, resolver, dnsCache, DsrCheckRouter.NONE);
-    }
-
     public TargetProbes(Engine engine, NameResolver resolver, Optional<Path> dnsCache, DsrCheckRouter detours) {
         this.engine = engine;
         this.updatedFor = engine.state().checks();
@@ -64,16 +60,12 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     /**
      * Resolves the names of the first configuration, then tracks the engine's configuration.
      *
+     * @param optionalHosts host names that may be unresolved at this start
      * @throws RefusedException if neither DNS nor the cache file has an address for a required name
      */
-    public TargetProbes start(Desired desired) {
-        return start(desired, Set.of());
-    }
-
-    /** @param optionalHosts host names that may be unresolved at this start */
     public TargetProbes start(Desired desired, Set<String> optionalHosts) {
         names.start(desired, optionalHosts);
-        checks.start();
+        checks.prober.start();
         scheduler.loop("probing", this::followConfiguration);
         return this;
     }
@@ -146,7 +138,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
 
     @Override
     public void checkAnew(Set<ProxyTarget> targets) {
-        checks.checkAnew(targets);
+        checks.prober.checkAnew(targets);
     }
 
     @Override
@@ -154,7 +146,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         if (engine.state().checks() != updatedFor) {
             update(); // a target that was just added must not appear unchecked
         }
-        return checks.standings();
+        return checks.prober.standings();
     }
 
     @Override
@@ -168,7 +160,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     }
 
     public CheckLatencies latencies() {
-        return checks.latencies();
+        return checks.latencies;
     }
 
     @Override
@@ -188,17 +180,17 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
 
     @Override
     public Collection<NameStatus> names() {
-        return names.statuses();
+        return names.watch.statuses().values();
     }
 
     @Override
     public Optional<CompletionStage<NameStatus>> resolveNow(String host) {
-        return retryAfterUpdate(() -> names.resolveNow(host));
+        return retryAfterUpdate(() -> names.watch.resolveNow(host));
     }
 
     @Override
     public Subscription<NameStatus> subscribe(int capacity) {
-        return names.subscribe(capacity);
+        return names.results.subscribe(capacity);
     }
 
     /** Retries an empty query after an update, because the target may have been configured a moment ago. */

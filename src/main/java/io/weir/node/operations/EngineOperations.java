@@ -127,22 +127,117 @@ public class EngineOperations implements Operations {
 
     @Override
     public Proxies proxies() {
-        return new EngineProxies();
+        return new Proxies() {
+            @Override
+            public void add(Proxy proxy) {
+                change(proxy.hosts(), new Event.AddProxy(proxy));
+            }
+
+            @Override
+            public void remove(String name) {
+                change(Stream.empty(), new Event.RemoveProxy(name));
+            }
+
+            @Override
+            public void replaceTargets(String name, Group group) {
+                change(names(group), new Event.ReplaceTargets(name, Optional.empty(), group));
+            }
+
+            @Override
+            public List<ProxyStatus> list() {
+                return engine.snapshot().proxies();
+            }
+
+            @Override
+            public Optional<ProxyStatus> find(String name) {
+                return engine.snapshot().proxy(name);
+            }
+
+            @Override
+            public Subscription<WeightsNotice> subscribe(int capacity) {
+                return engine.subscribe(capacity, WeightsNotice.class);
+            }
+
+            @Override
+            public Subscription<List<RouteChange>> subscribeRoutes(int capacity) {
+                return engine.subscribeRoutes(capacity);
+            }
+        };
     }
 
     @Override
     public Routes routes(String proxy) {
-        return new EngineRoutes(proxy);
+        return new Routes() {
+            @Override
+            public void add(SourceRoute route) {
+                change(Stream.concat(sourceName(route), names(route.group())), new Event.AddRoute(proxy, route));
+            }
+
+            @Override
+            public void remove(Source source) {
+                change(Stream.empty(), new Event.RemoveRoute(proxy, source));
+            }
+
+            @Override
+            public void replaceTargets(Source source, Group group) {
+                change(names(group), new Event.ReplaceTargets(proxy, Optional.of(source), group));
+            }
+
+            @Override
+            public List<RouteStatus> list() {
+                return require(proxy).routes();
+            }
+        };
     }
 
     @Override
     public SniRoutes sniRoutes(String proxy) {
-        return new EngineSniRoutes(proxy);
+        return new SniRoutes() {
+            @Override
+            public void add(SniRoute route) {
+                change(names(route.group()), new Event.AddSniRoute(proxy, route));
+            }
+
+            @Override
+            public void replace(SniRoute route) {
+                change(names(route.group()), new Event.ReplaceSniRoute(proxy, route));
+            }
+
+            @Override
+            public void replaceTargets(String hostname, Group group) {
+                change(names(group), new Event.ReplaceSniTargets(proxy, SniRoute.normalised(hostname), group));
+            }
+
+            @Override
+            public void remove(String hostname) {
+                change(Stream.empty(), new Event.RemoveSniRoute(proxy, SniRoute.normalised(hostname)));
+            }
+
+            @Override
+            public List<SniRouteStatus> list() {
+                return require(proxy).sniRoutes();
+            }
+        };
     }
 
     @Override
     public Interfaces interfaces() {
-        return new EngineInterfaces();
+        return new Interfaces() {
+            @Override
+            public void attach(List<String> names) {
+                commands.executeAndStore(new Event.AttachInterfaces(names));
+            }
+
+            @Override
+            public void detach(List<String> names) {
+                commands.executeAndStore(new Event.DetachInterfaces(names));
+            }
+
+            @Override
+            public List<HookStatus> list() {
+                return engine.snapshot().hooks();
+            }
+        };
     }
 
     @Override
@@ -167,7 +262,30 @@ public class EngineOperations implements Operations {
 
     @Override
     public RateLimiting rateLimits() {
-        return new EngineRateLimits();
+        return new RateLimiting() {
+            @Override
+            public RateLimits current() {
+                return engine.snapshot()
+                        .settings()
+                        .map(settings -> settings.control().rateLimits())
+                        .orElse(RateLimits.NONE);
+            }
+
+            @Override
+            public void limitSources(Rate rate) {
+                change(Stream.empty(), new Event.LimitRates(RateLimits.ofSources(rate)));
+            }
+
+            @Override
+            public void limitTargets(Rate rate) {
+                change(Stream.empty(), new Event.LimitRates(RateLimits.ofTargets(rate)));
+            }
+
+            @Override
+            public void clear() {
+                change(Stream.empty(), new Event.ClearRateLimits());
+            }
+        };
     }
 
     @Override
@@ -219,151 +337,7 @@ public class EngineOperations implements Operations {
         return route.source() instanceof Source.Host host ? Stream.of(host.name()) : Stream.of();
     }
 
-    private final class EngineProxies implements Proxies {
-
-        @Override
-        public void add(Proxy proxy) {
-            change(proxy.hosts(), new Event.AddProxy(proxy));
-        }
-
-        @Override
-        public void remove(String name) {
-            change(Stream.empty(), new Event.RemoveProxy(name));
-        }
-
-        @Override
-        public void replaceTargets(String name, Group group) {
-            change(names(group), new Event.ReplaceTargets(name, Optional.empty(), group));
-        }
-
-        @Override
-        public List<ProxyStatus> list() {
-            return engine.snapshot().proxies();
-        }
-
-        @Override
-        public Optional<ProxyStatus> find(String name) {
-            return engine.snapshot().proxy(name);
-        }
-
-        @Override
-        public Subscription<WeightsNotice> subscribe(int capacity) {
-            return engine.subscribe(capacity, WeightsNotice.class);
-        }
-
-        @Override
-        public Subscription<List<RouteChange>> subscribeRoutes(int capacity) {
-            return engine.subscribeRoutes(capacity);
-        }
-    }
-
-    private final class EngineRoutes implements Routes {
-
-        private final String proxy;
-
-        EngineRoutes(String proxy) {
-            this.proxy = proxy;
-        }
-
-        @Override
-        public void add(SourceRoute route) {
-            change(Stream.concat(sourceName(route), names(route.group())), new Event.AddRoute(proxy, route));
-        }
-
-        @Override
-        public void remove(Source source) {
-            change(Stream.empty(), new Event.RemoveRoute(proxy, source));
-        }
-
-        @Override
-        public void replaceTargets(Source source, Group group) {
-            change(names(group), new Event.ReplaceTargets(proxy, Optional.of(source), group));
-        }
-
-        @Override
-        public List<RouteStatus> list() {
-            return require(proxy).routes();
-        }
-    }
-
     private ProxyStatus require(String proxy) {
         return engine.snapshot().proxy(proxy).orElseThrow(() -> RefusedException.unknownProxy(proxy));
-    }
-
-    private final class EngineSniRoutes implements SniRoutes {
-        private final String proxy;
-
-        EngineSniRoutes(String proxy) {
-            this.proxy = proxy;
-        }
-
-        @Override
-        public void add(SniRoute route) {
-            change(names(route.group()), new Event.AddSniRoute(proxy, route));
-        }
-
-        @Override
-        public void replace(SniRoute route) {
-            change(names(route.group()), new Event.ReplaceSniRoute(proxy, route));
-        }
-
-        @Override
-        public void replaceTargets(String hostname, Group group) {
-            change(names(group), new Event.ReplaceSniTargets(proxy, SniRoute.normalised(hostname), group));
-        }
-
-        @Override
-        public void remove(String hostname) {
-            change(Stream.empty(), new Event.RemoveSniRoute(proxy, SniRoute.normalised(hostname)));
-        }
-
-        @Override
-        public List<SniRouteStatus> list() {
-            return require(proxy).sniRoutes();
-        }
-    }
-
-    private final class EngineRateLimits implements RateLimiting {
-
-        @Override
-        public RateLimits current() {
-            return engine.snapshot()
-                    .settings()
-                    .map(settings -> settings.control().rateLimits())
-                    .orElse(RateLimits.NONE);
-        }
-
-        @Override
-        public void limitSources(Rate rate) {
-            change(Stream.empty(), new Event.LimitRates(RateLimits.ofSources(rate)));
-        }
-
-        @Override
-        public void limitTargets(Rate rate) {
-            change(Stream.empty(), new Event.LimitRates(RateLimits.ofTargets(rate)));
-        }
-
-        @Override
-        public void clear() {
-            change(Stream.empty(), new Event.ClearRateLimits());
-        }
-    }
-
-    private final class EngineInterfaces implements Interfaces {
-
-        @Override
-        public void attach(List<String> names) {
-            commands.executeAndStore(new Event.AttachInterfaces(names));
-        }
-
-        @Override
-        public void detach(List<String> names) {
-            commands.executeAndStore(new Event.DetachInterfaces(names));
-        }
-
-        @Override
-        public List<HookStatus> list() {
-            return engine.snapshot().hooks();
-        }
     }
 }

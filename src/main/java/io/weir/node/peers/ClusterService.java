@@ -27,7 +27,6 @@ import io.weir.node.host.OpenResources;
 import io.weir.node.host.ReadyFile;
 import io.weir.node.host.StateDirectory;
 import io.weir.stats.FlowStream;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -80,14 +79,12 @@ public final class ClusterService implements AutoCloseable {
         Cluster wanted = settings.control().cluster();
         return wanted.enabled()
                 ? Optional.of(new ClusterService(
-                        wanted.nodeId().map(NodeId::new).orElseGet(() -> NodeIdFile.of(nodeIdFile(settings.pinPath()))),
+                        wanted.nodeId()
+                                .map(NodeId::new)
+                                .orElseGet(() -> NodeIdFile.of(StateDirectory.file("node-id", settings.pinPath()))),
                         AdvertisedAddress.bound(wanted),
                         ReadyFile.saysReady(settings.pinPath())))
                 : Optional.empty();
-    }
-
-    static Path nodeIdFile(Path pinPath) {
-        return StateDirectory.file("node-id", pinPath);
     }
 
     private static Keyring keyring(Cluster settings) {

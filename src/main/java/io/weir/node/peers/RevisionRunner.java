@@ -123,11 +123,6 @@ final class RevisionRunner implements Runner {
         return ListUpdate.read(running.map(Revision::text).orElse(""), StoredList.usedBy(present()), lists, self);
     }
 
-    /** The error that prevents storing a revision, if any. Thread-safe. */
-    Optional<String> storageError() {
-        return files.storageError();
-    }
-
     /** Applies new node-specific settings together with the running revision. */
     void runWith(Desired own) {
         engine.replace(completed(own));

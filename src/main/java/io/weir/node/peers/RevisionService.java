@@ -10,6 +10,7 @@ import io.weir.cluster.revision.Replica;
 import io.weir.cluster.revision.Revision;
 import io.weir.cluster.revision.Revision.Header;
 import io.weir.cluster.revision.Revision.Origin;
+import io.weir.cluster.revision.RevisionFiles;
 import io.weir.cluster.revision.Revisions;
 import io.weir.config.Changes;
 import io.weir.config.StoredList;
@@ -49,6 +50,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
     private final RevisionTexts texts;
     private final Agreement agreement;
     private final Replica replica;
+    private final RevisionFiles files;
     private final String self;
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("weir-revisions").daemon().factory());
@@ -62,13 +64,10 @@ public final class RevisionService implements Revisions, AutoCloseable {
     RevisionService(StoredRevisions start, RevisionRunner runner, Agreement.Peers peers, String self) {
         this.runner = runner;
         this.self = self;
+        this.files = start.files();
         this.texts = new RevisionTexts(runner, self);
         this.replica = new Replica(
-                start.files(),
-                runner,
-                start.revision().map(Revision::id).orElse(""),
-                now(),
-                System.currentTimeMillis());
+                files, runner, start.revision().map(Revision::id).orElse(""), now(), System.currentTimeMillis());
         this.agreement = new Agreement(replica, peers);
         this.view = agreement.view();
         var _ = thread.scheduleWithFixedDelay(
@@ -370,7 +369,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
 
     /** The error that prevents storing a revision, if any. */
     public Optional<String> storageError() {
-        return runner.storageError();
+        return files.storageError();
     }
 
     /** Applies only the node-specific settings of a configuration. */

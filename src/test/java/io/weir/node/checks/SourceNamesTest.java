@@ -11,6 +11,7 @@ import io.weir.model.Cidr;
 import io.weir.model.Desired;
 import io.weir.model.IpAddress;
 import io.weir.node.operations.EngineOperations;
+import io.weir.probe.DsrCheckRouter;
 import io.weir.probe.NameResolver.Answer;
 import io.weir.probe.NameResolver.Result;
 import io.weir.testing.MemoryDataplane;
@@ -20,6 +21,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -56,9 +58,12 @@ class SourceNamesTest {
     private static List<Cidr> run(Path cache, Map<String, List<String>> records) {
         try (Engine engine = new Engine(new MemoryDataplane(), _ -> 0, TargetCounters.NONE).start();
                 TargetProbes probes = new TargetProbes(
-                        engine, host -> answer(records.getOrDefault(host, List.of())), Optional.of(cache))) {
+                        engine,
+                        host -> answer(records.getOrDefault(host, List.of())),
+                        Optional.of(cache),
+                        DsrCheckRouter.NONE)) {
             engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
-            new EngineOperations(engine, probes.start(DESIRED), () -> {}).apply(DESIRED);
+            new EngineOperations(engine, probes.start(DESIRED, Set.of()), () -> {}).apply(DESIRED);
             Await.until("the cache has both names", () -> cache.toFile().length() > 20);
             return engine.snapshot().proxies().getFirst().routes().getFirst().prefixes();
         }

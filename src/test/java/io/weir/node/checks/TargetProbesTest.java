@@ -23,6 +23,7 @@ import io.weir.node.operations.EngineOperations;
 import io.weir.policy.HealthTrack;
 import io.weir.probe.CheckError;
 import io.weir.probe.CheckResult;
+import io.weir.probe.DsrCheckRouter;
 import io.weir.probe.NameResolver;
 import io.weir.probe.NameResolver.Answer;
 import io.weir.probe.NameResolver.Result;
@@ -38,6 +39,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -284,9 +286,9 @@ class TargetProbesTest {
     }
 
     private void start(Desired desired, NameResolver resolver) {
-        probes = new TargetProbes(engine, resolver, Optional.of(files.resolve("names")));
+        probes = new TargetProbes(engine, resolver, Optional.of(files.resolve("names")), DsrCheckRouter.NONE);
         loadBalancer = new EngineOperations(engine, probes, () -> {});
-        probes.start(desired);
+        probes.start(desired, Set.of());
         loadBalancer.apply(desired);
     }
 
