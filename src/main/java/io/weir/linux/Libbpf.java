@@ -1,14 +1,16 @@
 package io.weir.linux;
 
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.SymbolLookup;
-import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
-import java.lang.invoke.MethodType;
 
 /** Loads libbpf and captures its log, so that exceptions can include it and nothing is printed. */
 @SuppressWarnings("restricted") // this package exists for native access
@@ -24,13 +26,8 @@ public final class Libbpf {
     private static final int LEVEL_INFO = 1;
 
     private static final ThreadLocal<StringBuilder> MESSAGES = new ThreadLocal<>();
-    private static final NativeFunction FORMAT = NativeFunction.libc(
-            "vsnprintf",
-            ValueLayout.JAVA_INT,
-            ValueLayout.ADDRESS,
-            ValueLayout.JAVA_LONG,
-            ValueLayout.ADDRESS,
-            ValueLayout.ADDRESS);
+    private static final NativeFunction FORMAT =
+            NativeFunction.libc("vsnprintf", JAVA_INT, ADDRESS, JAVA_LONG, ADDRESS, ADDRESS);
 
     static {
         catchLog();
@@ -49,23 +46,12 @@ public final class Libbpf {
 
     private static void catchLog() {
         try {
-            MethodHandle print = MethodHandles.lookup()
-                    .findStatic(
-                            Libbpf.class,
-                            "print",
-                            MethodType.methodType(int.class, int.class, MemorySegment.class, MemorySegment.class));
+
             // A va_list is passed as a pointer on x86-64 (an array) and on arm64 (a struct of more than 16 bytes).
-            MemorySegment callback = Linker.nativeLinker()
-                    .upcallStub(
-                            print,
-                            FunctionDescriptor.of(
-                                    ValueLayout.JAVA_INT,
-                                    ValueLayout.JAVA_INT,
-                                    ValueLayout.ADDRESS,
-                                    ValueLayout.ADDRESS),
-                            Arena.global());
-            NativeFunction.libbpfPointer("libbpf_set_print", ValueLayout.ADDRESS)
-                    .run(callback);
+            FunctionDescriptor signature = FunctionDescriptor.of(JAVA_INT, JAVA_INT, ADDRESS, ADDRESS);
+            MethodHandle print = MethodHandles.lookup().findStatic(Libbpf.class, "print", signature.toMethodType());
+            MemorySegment callback = Linker.nativeLinker().upcallStub(print, signature, Arena.global());
+            NativeFunction.libbpfPointer("libbpf_set_print", ADDRESS).run(callback);
         } catch (Throwable t) {
             throw NativeFunction.failed("libbpf_set_print", t);
         }

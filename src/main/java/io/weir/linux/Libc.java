@@ -26,6 +26,7 @@ public final class Libc {
     private static final int F_DUPFD_CLOEXEC = 1030;
     private static final int O_RDONLY_CLOEXEC = 0x80000;
     private static final int SC_PAGESIZE = 30;
+    private static final int CLONE_NEWNET = 0x40000000;
     private static final int SIGHUP = 1;
     private static final int TIMEX_BYTES = 208;
     private static final int TIME_ERROR = 5;
@@ -56,12 +57,6 @@ public final class Libc {
         CLOSE.callErrno(descriptor);
     }
 
-    public static int open(String path) {
-        try (Arena arena = Arena.ofConfined()) {
-            return (int) OPEN.checkErrno("opening " + path, arena.allocateFrom(path), O_RDONLY_CLOEXEC);
-        }
-    }
-
     public static int duplicate(int descriptor) {
         return (int) FCNTL.checkErrno("duplicating a descriptor", descriptor, F_DUPFD_CLOEXEC, 0);
     }
@@ -73,9 +68,7 @@ public final class Libc {
     /** Maps a descriptor into shared memory, which is unmapped when the arena closes. */
     public static MemorySegment map(
             String operation, int descriptor, long offset, long bytes, int protection, Arena arena) {
-        MemorySegment address = (MemorySegment)
-                MMAP.checkErrno(operation, MemorySegment.NULL, bytes, protection, MAP_SHARED, descriptor, offset);
-        return address.reinterpret(bytes, arena, mapped -> MUNMAP.callErrno(mapped, bytes));
+        return mmap(operation, bytes, protection, MAP_SHARED, descriptor, offset, arena);
     }
 
     /**
@@ -83,24 +76,23 @@ public final class Libc {
      * frees such a large block, it retains up to twice that much freed memory (M_MMAP_THRESHOLD in mallopt(3)).
      */
     public static MemorySegment allocate(long bytes, Arena arena) {
-        MemorySegment address = (MemorySegment) MMAP.checkErrno(
-                "allocating " + bytes + " bytes",
-                MemorySegment.NULL,
-                bytes,
-                PROT_READ | PROT_WRITE,
-                MAP_PRIVATE_ANONYMOUS,
-                -1,
-                0L);
+        return mmap(
+                "allocating " + bytes + " bytes", bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE_ANONYMOUS, -1, 0, arena);
+    }
+
+    private static MemorySegment mmap(
+            String operation, long bytes, int protection, int flags, int descriptor, long offset, Arena arena) {
+        MemorySegment address = (MemorySegment)
+                MMAP.checkErrno(operation, MemorySegment.NULL, bytes, protection, flags, descriptor, offset);
         return address.reinterpret(bytes, arena, mapped -> MUNMAP.callErrno(mapped, bytes));
     }
 
     /** Moves the calling thread into a network namespace. */
     public static void enterNetworkNamespace(String path) {
-        int descriptor = open(path);
-        try {
-            SETNS.checkErrno("entering the network namespace " + path, descriptor, 0x40000000);
-        } finally {
-            close(descriptor);
+        try (Arena arena = Arena.ofConfined();
+                Descriptor file = new Descriptor(
+                        (int) OPEN.checkErrno("opening " + path, arena.allocateFrom(path), O_RDONLY_CLOEXEC))) {
+            SETNS.checkErrno("entering the network namespace " + path, file.number(), CLONE_NEWNET);
         }
     }
 

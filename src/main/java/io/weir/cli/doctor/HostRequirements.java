@@ -104,7 +104,8 @@ public final class HostRequirements {
                         + foreign.address() + ", which is no address of this host: write one that 'ip address' lists"));
         Cluster cluster = settings.control().cluster();
         if (cluster.enabled()) {
-            refusal(() -> Membership.requireHost(cluster)).ifPresent(missing::add);
+            refusal(IllegalStateException.class, () -> Membership.requireHost(cluster))
+                    .ifPresent(missing::add);
         }
         return missing;
     }
@@ -115,7 +116,8 @@ public final class HostRequirements {
                 .filter(AdminApi::enabled)
                 .map(AdminServer::refusedFiles)
                 .ifPresent(refused::addAll);
-        refusal(() -> ClusterService.requireKeyring(control.cluster())).ifPresent(refused::add);
+        refusal(IllegalStateException.class, () -> ClusterService.requireKeyring(control.cluster()))
+                .ifPresent(refused::add);
         return refused;
     }
 
@@ -141,36 +143,26 @@ public final class HostRequirements {
         Cluster cluster = desired.settings().control().cluster();
         Map<String, String> found = new TreeMap<>();
         if (admin.enabled()) {
-            unusable(() -> AdminServer.requireKeys(admin))
+            refusal(UnusableFileException.class, () -> AdminServer.requireKeys(admin))
                     .ifPresent(why -> found.put(
                             "settings.admin-api."
                                     + (admin.apiKeyFile().isPresent() ? "api-key-file" : "read-only-key-file"),
                             why));
-            unusable(() -> AdminServer.requireCertificate(admin))
+            refusal(UnusableFileException.class, () -> AdminServer.requireCertificate(admin))
                     .ifPresent(why -> found.put("settings.admin-api.tls", why));
         }
-        unusable(() -> ClusterService.requireKeyring(cluster))
+        refusal(UnusableFileException.class, () -> ClusterService.requireKeyring(cluster))
                 .ifPresent(why -> found.put("settings.cluster.keyring-file", why));
         return found;
     }
 
-    private static Optional<String> unusable(Runnable requirement) {
+    /** Runs a check, and returns its message if it fails with the given type. Other failed checks are ignored. */
+    private static Optional<String> refusal(Class<? extends IllegalStateException> type, Runnable check) {
         try {
-            requirement.run();
-            return Optional.empty();
-        } catch (UnusableFileException refused) {
-            return Optional.of(String.valueOf(refused.getMessage()));
-        } catch (IllegalStateException missingHere) {
-            return Optional.empty();
-        }
-    }
-
-    private static Optional<String> refusal(Runnable requirement) {
-        try {
-            requirement.run();
+            check.run();
             return Optional.empty();
         } catch (IllegalStateException refused) {
-            return Optional.of(String.valueOf(refused.getMessage()));
+            return Optional.of(refused).filter(type::isInstance).map(failed -> String.valueOf(failed.getMessage()));
         }
     }
 }

@@ -54,7 +54,8 @@ public final class VipChecks {
 
     /** @param seesProcesses whether this user can see keepalived's process */
     public List<Finding> addresses(boolean seesProcesses) {
-        boolean mayBeGiven = fifo().isPresent() || !seesProcesses || HeldVips.keepalivedRuns();
+        boolean mayBeGiven =
+                fifo().isPresent() || !seesProcesses || HeldVips.keepalived().isPresent();
         List<Finding> findings = new ArrayList<>();
         Set<IpAddress> unanswered = unanswered();
         vips().forEach((vip, proxy) -> {

@@ -20,6 +20,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserPrincipalNotFoundException;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /** This host's network and files, for {@code weir setup}. */
@@ -94,15 +95,7 @@ public final class SetupHost implements Network {
     }
 
     static Path freeCopyName(Path file) {
-        int number = 1;
-        while (Files.exists(copyOf(file, number), LinkOption.NOFOLLOW_LINKS)) {
-            number++;
-        }
-        return copyOf(file, number);
-    }
-
-    private static Path copyOf(Path file, int number) {
-        return file.resolveSibling(nameOf(file) + ".old" + (number == 1 ? "" : "." + number));
+        return firstCopy(file, _ -> false);
     }
 
     private static String nameOf(Path file) {
@@ -121,9 +114,13 @@ public final class SetupHost implements Network {
 
     /** The path for a file's backup: an existing identical backup, or the first free name. */
     static Path placeOfCopy(Path file) {
+        return firstCopy(file, copy -> isIdentical(file, copy));
+    }
+
+    private static Path firstCopy(Path file, Predicate<Path> isReusable) {
         return IntStream.iterate(1, number -> number + 1)
-                .mapToObj(number -> copyOf(file, number))
-                .filter(copy -> !Files.exists(copy, LinkOption.NOFOLLOW_LINKS) || isIdentical(file, copy))
+                .mapToObj(number -> file.resolveSibling(nameOf(file) + ".old" + (number == 1 ? "" : "." + number)))
+                .filter(copy -> !Files.exists(copy, LinkOption.NOFOLLOW_LINKS) || isReusable.test(copy))
                 .findFirst()
                 .orElseThrow();
     }

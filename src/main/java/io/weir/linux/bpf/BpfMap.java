@@ -33,12 +33,17 @@ public final class BpfMap implements AutoCloseable {
             NativeFunction.hot("bpf_map_update_elem", JAVA_INT, ADDRESS, ADDRESS, JAVA_LONG);
     private static final MethodHandle DELETE = NativeFunction.hot("bpf_map_delete_elem", JAVA_INT, ADDRESS);
     private static final MethodHandle NEXT = NativeFunction.hot("bpf_map_get_next_key", JAVA_INT, ADDRESS, ADDRESS);
+    private static final NativeFunction UPDATE_BATCH =
+            NativeFunction.libbpfInt("bpf_map_update_batch", JAVA_INT, ADDRESS, ADDRESS, ADDRESS, ADDRESS);
     private static final NativeFunction BY_ID = NativeFunction.libbpfInt("bpf_map_get_fd_by_id", JAVA_INT);
     private static final NativeFunction CREATE =
             NativeFunction.libbpfInt("bpf_map_create", JAVA_INT, ADDRESS, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS);
 
     /** BPF_F_INNER_MAP, and BPF_F_MMAPABLE, which aligns the values to a page. */
     private static final int INNER_FLAGS = 1 << 12 | 1 << 10;
+
+    /** Batches read millions of entries a second, single calls half a million. */
+    private static final int ENTRIES_PER_BATCH = 4096;
 
     private final Descriptor descriptor;
     private final MapInfo info;
@@ -204,7 +209,35 @@ public final class BpfMap implements AutoCloseable {
      * @param visitor returns whether to continue
      */
     public void walk(BiPredicate<MemorySegment, MemorySegment> visitor) {
-        BatchOperations.walk(this, visitor);
+        try (MapSlices slices = slices(ENTRIES_PER_BATCH)) {
+            while (slices.hasNext()) {
+                slices.next(visitor);
+            }
+        } catch (KernelException failed) {
+            if (failed.errno() != Errno.EOPNOTSUPP) {
+                throw failed;
+            }
+            walkOneByOne(visitor);
+        }
+    }
+
+    /** The fallback for maps that do not support batches. */
+    private void walkOneByOne(BiPredicate<MemorySegment, MemorySegment> visitor) {
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment key = arena.allocate(keySize(), 8);
+            MemorySegment next = arena.allocate(keySize(), 8);
+            MemorySegment value = arena.allocate(valueSize, 8);
+            boolean more = nextKey(MemorySegment.NULL, next);
+            while (more) {
+                key.copyFrom(next);
+                // Read the next key first: if the visitor deletes this entry, the kernel would restart at the first
+                // key.
+                more = nextKey(key, next);
+                if (lookup(key, value) && !visitor.test(key, value)) {
+                    return;
+                }
+            }
+        }
     }
 
     /**
@@ -224,7 +257,18 @@ public final class BpfMap implements AutoCloseable {
      * @param values count values, one after the other
      */
     public void updateAll(MemorySegment keys, MemorySegment values, int count) {
-        BatchOperations.updateAll(this, keys, values, count);
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment options = arena.allocate(24, 8); // struct bpf_map_batch_opts
+            options.set(JAVA_LONG, 0, 24);
+            int result = UPDATE_BATCH.call(descriptor(), keys, values, arena.allocateFrom(JAVA_INT, count), options);
+            if (MapSlices.isUnsupported(result)) {
+                for (int i = 0; i < count; i++) {
+                    update(MapSlices.slice(keys, i, keySize()), MapSlices.slice(values, i, valueSize));
+                }
+            } else if (result < 0) {
+                throw failed("writing " + count + " entries of", result);
+            }
+        }
     }
 
     /** Maps an array into memory. The array must have been created with BPF_F_MMAPABLE. */

@@ -2,7 +2,6 @@ package io.weir.linux.bpf;
 
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import io.weir.linux.NativeFunction;
 import java.lang.foreign.Arena;
@@ -44,11 +43,7 @@ final class KernelInfo {
     static ProgramInfo program(int descriptor) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment info = get("reading a program's properties", descriptor, PROGRAM_BYTES, arena);
-            return new ProgramInfo(
-                    info.get(JAVA_INT, 0),
-                    info.get(JAVA_INT, 4),
-                    name(info, 64),
-                    Long.toHexString(Long.reverseBytes(info.get(JAVA_LONG, 8))));
+            return new ProgramInfo(info.get(JAVA_INT, 4), name(info, 64));
         }
     }
 

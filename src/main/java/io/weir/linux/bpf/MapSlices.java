@@ -23,8 +23,19 @@ public final class MapSlices implements AutoCloseable {
     private final BpfMap map;
     private final MemorySegment cursor;
     private MemorySegment from = MemorySegment.NULL;
+    private final MemorySegment count = arena.allocate(JAVA_INT);
     private Batch batch;
     private boolean finished;
+
+    /** The buffers for one system call. */
+    private record Batch(int entries, MemorySegment keys, MemorySegment values) {
+        Batch(BpfMap map, int entries, Arena arena) {
+            this(
+                    entries,
+                    arena.allocate((long) entries * map.keySize(), 8),
+                    arena.allocate((long) entries * map.valueSize(), 8));
+        }
+    }
 
     /** @param entries approximate number of entries in a slice */
     MapSlices(BpfMap map, int entries) {
@@ -58,8 +69,8 @@ public final class MapSlices implements AutoCloseable {
             throw map.failed("reading entries of", isUnsupported(result) ? -Errno.EOPNOTSUPP : result);
         }
         from = cursor;
-        int count = batch.count.get(JAVA_INT, 0);
-        for (int i = 0; i < count; i++) {
+        int entries = count.get(JAVA_INT, 0);
+        for (int i = 0; i < entries; i++) {
             if (!visitor.test(slice(batch.keys, i, map.keySize()), slice(batch.values, i, map.valueSize()))) {
                 finished = true;
                 return;
@@ -68,7 +79,8 @@ public final class MapSlices implements AutoCloseable {
     }
 
     private int read() {
-        return LOOKUP.call(map.descriptor(), from, cursor, batch.keys, batch.values, batch.size(), MemorySegment.NULL);
+        count.set(JAVA_INT, 0, batch.entries);
+        return LOOKUP.call(map.descriptor(), from, cursor, batch.keys, batch.values, count, MemorySegment.NULL);
     }
 
     static boolean isUnsupported(int result) {
@@ -82,25 +94,5 @@ public final class MapSlices implements AutoCloseable {
     @Override
     public void close() {
         arena.close();
-    }
-
-    /** Buffers for one call. */
-    private static final class Batch {
-        final int entries;
-        final MemorySegment keys;
-        final MemorySegment values;
-        final MemorySegment count;
-
-        Batch(BpfMap map, int entries, Arena arena) {
-            this.entries = entries;
-            this.keys = arena.allocate((long) entries * map.keySize(), 8);
-            this.values = arena.allocate((long) entries * map.valueSize(), 8);
-            this.count = arena.allocate(JAVA_INT);
-        }
-
-        MemorySegment size() {
-            count.set(JAVA_INT, 0, entries);
-            return count;
-        }
     }
 }

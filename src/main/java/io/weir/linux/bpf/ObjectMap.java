@@ -8,20 +8,12 @@ import io.weir.linux.NativeFunction;
 import java.lang.foreign.MemorySegment;
 
 /** A map that a BPF object file declares. Loading the object creates it in the kernel. */
-public final class ObjectMap {
+public record ObjectMap(String name, MemorySegment map) {
 
     private static final NativeFunction SET_MAX_ENTRIES =
             NativeFunction.libbpfInt("bpf_map__set_max_entries", ADDRESS, JAVA_INT);
     private static final NativeFunction REUSE = NativeFunction.libbpfInt("bpf_map__reuse_fd", ADDRESS, JAVA_INT);
     private static final NativeFunction DESCRIPTOR = NativeFunction.libbpfInt("bpf_map__fd", ADDRESS);
-
-    private final String name;
-    private final MemorySegment map;
-
-    ObjectMap(String name, MemorySegment map) {
-        this.name = name;
-        this.map = map;
-    }
 
     public void maxEntries(int entries) {
         SET_MAX_ENTRIES.check("setting the size of map " + name, map, entries);

@@ -8,19 +8,11 @@ import io.weir.linux.NativeFunction;
 import java.lang.foreign.MemorySegment;
 
 /** A program that a BPF object file declares. Loading the object creates it in the kernel. */
-public final class ObjectProgram {
+public record ObjectProgram(String name, MemorySegment program) {
 
     private static final NativeFunction SET_AUTOLOAD =
             NativeFunction.libbpfInt("bpf_program__set_autoload", ADDRESS, JAVA_BOOLEAN);
     private static final NativeFunction DESCRIPTOR = NativeFunction.libbpfInt("bpf_program__fd", ADDRESS);
-
-    private final String name;
-    private final MemorySegment program;
-
-    ObjectProgram(String name, MemorySegment program) {
-        this.name = name;
-        this.program = program;
-    }
 
     /** Sets whether loading the object also loads this program. */
     public void autoload(boolean wanted) {

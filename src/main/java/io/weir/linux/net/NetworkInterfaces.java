@@ -9,9 +9,7 @@ import io.weir.linux.KernelException;
 import io.weir.linux.Libc;
 import io.weir.linux.NativeFunction;
 import java.lang.foreign.Arena;
-import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -22,7 +20,6 @@ import java.util.OptionalInt;
  * The network interfaces in the network namespace of the calling thread. They are read by ioctl, because /sys/class/net
  * shows the namespace in which it was mounted.
  */
-@SuppressWarnings("restricted") // if_nameindex returns an array of unknown length
 public final class NetworkInterfaces {
 
     /** Hardware type in linux/if_arp.h of interfaces whose packets begin with an Ethernet header. */
@@ -41,8 +38,6 @@ public final class NetworkInterfaces {
 
     private static final NativeFunction TO_INDEX = NativeFunction.libc("if_nametoindex", JAVA_INT, ADDRESS);
     private static final NativeFunction TO_NAME = NativeFunction.libc("if_indextoname", ADDRESS, JAVA_INT, ADDRESS);
-    private static final NativeFunction ALL = NativeFunction.libc("if_nameindex", ADDRESS);
-    private static final NativeFunction FREE_ALL = NativeFunction.libc("if_freenameindex", JAVA_INT, ADDRESS);
     private static final NativeFunction IOCTL = NativeFunction.libc("ioctl", JAVA_INT, JAVA_INT, JAVA_LONG, ADDRESS);
 
     private NetworkInterfaces() {}
@@ -68,20 +63,9 @@ public final class NetworkInterfaces {
 
     /** The indices of all interfaces, by name. */
     public static Map<String, Integer> all() {
-        MemorySegment all = ((MemorySegment) ALL.checkErrno("listing interfaces")).reinterpret(Long.MAX_VALUE);
-        try {
-            Map<String, Integer> interfaces = new LinkedHashMap<>();
-            // struct if_nameindex { unsigned index; char *name; }, ended by zeros
-            for (long at = 0; all.get(JAVA_INT, at) != 0; at += 16) {
-                MemorySegment name = all.get(
-                        ADDRESS.withTargetLayout(MemoryLayout.sequenceLayout(NAME_BYTES, ValueLayout.JAVA_BYTE)),
-                        at + 8);
-                interfaces.put(name.getString(0), all.get(JAVA_INT, at));
-            }
-            return interfaces;
-        } finally {
-            FREE_ALL.run(all);
-        }
+        Map<String, Integer> indices = new LinkedHashMap<>();
+        NetworkLink.all().forEach(link -> indices.put(link.name(), link.index()));
+        return indices;
     }
 
     /**

@@ -2,6 +2,7 @@ package io.weir.linux.net;
 
 import io.weir.linux.Errno;
 import io.weir.linux.KernelException;
+import io.weir.linux.Libc;
 import java.util.Optional;
 
 /**
@@ -25,7 +26,6 @@ public record RateLimitedVeth(int first, int second) {
     private static final int IFLA_INFO_DATA = 2;
     private static final int IFLA_AF_SPEC = 26;
     private static final int VETH_INFO_PEER = 1;
-    private static final int AF_INET6 = 10;
     private static final int IFLA_INET6_ADDR_GEN_MODE = 8;
     private static final byte NO_ADDRESS = 1;
 
@@ -76,29 +76,20 @@ public record RateLimitedVeth(int first, int second) {
 
     /** Creates a pair that is down and has no queue. */
     public static void create(String first, String second) {
-        NetlinkBody peer =
-                new NetlinkBody().numbers(0, 0, 0, 0).put(IFLA_IFNAME, second).put(IFLA_MTU, MAX_MTU);
+        NetlinkBody peer = link(0).put(IFLA_IFNAME, second).put(IFLA_MTU, MAX_MTU);
+        NetlinkBody info = new NetlinkBody()
+                .put(IFLA_INFO_KIND, "veth")
+                .put(IFLA_INFO_DATA, new NetlinkBody().put(VETH_INFO_PEER, peer));
         change(
                 "creating the interfaces " + first + " and " + second,
                 RTM_NEWLINK,
-                new NetlinkBody()
-                        .numbers(0, 0, 0, 0)
-                        .put(IFLA_IFNAME, first)
-                        .put(IFLA_MTU, MAX_MTU)
-                        .put(
-                                IFLA_LINKINFO,
-                                new NetlinkBody()
-                                        .put(IFLA_INFO_KIND, "veth")
-                                        .put(IFLA_INFO_DATA, new NetlinkBody().put(VETH_INFO_PEER, peer))));
+                link(0).put(IFLA_IFNAME, first).put(IFLA_MTU, MAX_MTU).put(IFLA_LINKINFO, info));
     }
 
     /** Removes a pair by the name of one of its interfaces. */
     public static void remove(String name) {
         if (NetworkInterfaces.index(name).isPresent()) {
-            change(
-                    "removing the interface " + name,
-                    RTM_DELLINK,
-                    new NetlinkBody().numbers(0, 0, 0, 0).put(IFLA_IFNAME, name));
+            change("removing the interface " + name, RTM_DELLINK, link(0).put(IFLA_IFNAME, name));
         }
     }
 
@@ -106,15 +97,9 @@ public record RateLimitedVeth(int first, int second) {
         try {
             // Otherwise the interface would get a link-local address, and send router solicitations.
             byte[] mode = {NO_ADDRESS};
-            change(
-                    "configuring interface " + index,
-                    RTM_NEWLINK,
-                    new NetlinkBody()
-                            .numbers(0, index, 0, 0)
-                            .put(
-                                    IFLA_AF_SPEC,
-                                    new NetlinkBody()
-                                            .put(AF_INET6, new NetlinkBody().put(IFLA_INET6_ADDR_GEN_MODE, mode))));
+            NetlinkBody ipv6 =
+                    new NetlinkBody().put(Libc.AF_INET6, new NetlinkBody().put(IFLA_INET6_ADDR_GEN_MODE, mode));
+            change("configuring interface " + index, RTM_NEWLINK, link(index).put(IFLA_AF_SPEC, ipv6));
         } catch (KernelException withoutIpv6) {
             if (withoutIpv6.errno() == Errno.EPERM) {
                 throw withoutIpv6;
@@ -143,6 +128,11 @@ public record RateLimitedVeth(int first, int second) {
                         .put(
                                 TCA_OPTIONS,
                                 new NetlinkBody().put(TCA_TBF_PARMS, queue).put(TCA_TBF_BURST, 2 * MAX_MTU)));
+    }
+
+    /** Starts a message with a struct ifinfomsg. With index 0, an attribute names the interface. */
+    private static NetlinkBody link(int index) {
+        return new NetlinkBody().numbers(0, index, 0, 0);
     }
 
     private static void change(String what, int type, NetlinkBody body) {

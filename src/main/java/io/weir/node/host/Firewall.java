@@ -116,7 +116,7 @@ final class Firewall {
     /** @param wanted the outcome to prove */
     private Outcome evaluate(JsonNode chain, FirewallPacket packet, Outcome wanted) {
         Outcome outcome = new FirewallWalk(rules, packet, wanted)
-                .through(key(chain, chain.path("name").asText()));
+                .through(key(chain, chain.path("name").asText()), 0);
         return outcome != Outcome.ENDED
                 ? outcome
                 : chain.path("policy").asText().equals("drop") ? Outcome.DROPPED : Outcome.ACCEPTED;

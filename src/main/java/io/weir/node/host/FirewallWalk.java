@@ -39,11 +39,8 @@ final class FirewallWalk {
         this.wanted = wanted;
     }
 
-    Outcome through(String chain) {
-        return through(chain, 0);
-    }
-
-    private Outcome through(String chain, int jumps) {
+    /** @param jumps the number of jumps that led to the chain */
+    Outcome through(String chain, int jumps) {
         if (jumps > MAX_JUMPS) {
             return Outcome.UNSURE;
         }

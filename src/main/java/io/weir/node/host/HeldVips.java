@@ -44,7 +44,7 @@ public final class HeldVips {
     public static List<String> under(Path pinPath) {
         Map<String, VipRole> roles = VipWatch.lastKnown(RuntimeFile.ROLES.of(pinPath));
         return listeners(pinPath)
-                .map(listeners -> of(roles, keepalivedRuns(), listeners, addresses()))
+                .map(listeners -> of(roles, keepalived().isPresent(), listeners, addresses()))
                 .orElse(List.of());
     }
 
@@ -110,11 +110,6 @@ public final class HeldVips {
         return Stream.of("raw", "raw6")
                 .map(table -> KernelFile.text("/proc/thread-self/net/" + table))
                 .anyMatch(VRRP_SOCKET.asPredicate());
-    }
-
-    /** Whether a keepalived runs in the network namespace of this process. */
-    public static boolean keepalivedRuns() {
-        return keepalived().isPresent();
     }
 
     /** A process of the keepalived that runs in the network namespace of this process. */

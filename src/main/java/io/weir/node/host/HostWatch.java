@@ -51,10 +51,6 @@ public final class HostWatch implements AutoCloseable {
     private volatile boolean mustRetry;
     private int polls;
 
-    HostWatch(Engine engine, HostView host) {
-        this(engine, host, _ -> {});
-    }
-
     /** @param reported called after each report, with the present targets; must not block */
     public HostWatch(Engine engine, HostView host, Consumer<Set<Endpoint>> reported) {
         this.engine = engine;

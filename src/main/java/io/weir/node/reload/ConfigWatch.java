@@ -26,7 +26,7 @@ public final class ConfigWatch implements AutoCloseable {
 
     // Used only by the background task after start().
     private PathResolution path;
-    private Optional<ByteBuffer> last;
+    private Optional<ByteBuffer> last = Optional.empty();
     private boolean mustReadAgain;
 
     /** @param changed is called after each change; must not block */
@@ -34,7 +34,6 @@ public final class ConfigWatch implements AutoCloseable {
         this.file = file;
         this.changed = changed;
         this.path = PathResolution.of(file);
-        this.last = Optional.empty();
     }
 
     /** Reports all changes from now on. */

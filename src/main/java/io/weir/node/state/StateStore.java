@@ -70,7 +70,7 @@ public final class StateStore implements AutoCloseable {
         this(
                 StateDirectory.file("state", pinPath),
                 RuntimeFile.HEALTH.path(pinPath),
-                new StateFile.Origin(bootId(), name(configuration), isAdopted),
+                origin(configuration, isAdopted),
                 engine,
                 cluster);
     }
@@ -87,16 +87,13 @@ public final class StateStore implements AutoCloseable {
         this.wasKept = this.observations.exists();
     }
 
-    private static String name(Optional<Path> configuration) {
-        return configuration
-                .map(file -> file.toAbsolutePath().normalize().toString())
-                .orElse("");
-    }
-
     /** Without a boot id, reboots go unnoticed, and only the configuration's path identifies the load balancer. */
-    private static String bootId() {
-        String id = KernelFile.text("/proc/sys/kernel/random/boot_id");
-        return id.isEmpty() ? "unknown" : id;
+    private static StateFile.Origin origin(Optional<Path> configuration, boolean isAdopted) {
+        String boot = KernelFile.text("/proc/sys/kernel/random/boot_id");
+        String file = configuration
+                .map(path -> path.toAbsolutePath().normalize().toString())
+                .orElse("");
+        return new StateFile.Origin(boot.isEmpty() ? "unknown" : boot, file, isAdopted);
     }
 
     /** Whether a version without state files left the pinned data path, so that its tables are the only record. */

@@ -123,7 +123,8 @@ class HostWatchTest {
     }
 
     private HostWatch watch() throws Exception {
-        return NetworkNamespace.run(namespaces.path("lb"), () -> new HostWatch(engine, view).start(Set.of(TARGET)));
+        return NetworkNamespace.run(
+                namespaces.path("lb"), () -> new HostWatch(engine, view, _ -> {}).start(Set.of(TARGET)));
     }
 
     private static void await(BooleanSupplier condition) {
