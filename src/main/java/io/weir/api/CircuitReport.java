@@ -6,13 +6,13 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * The circuit of a target.
+ * The state of a target's circuit breaker.
  *
- * @param enabled whether errors open it; the operator always can
- * @param errorRate in the window while closed, in the trial while half-open, 0 to 1
- * @param why it opened; empty while closed
- * @param since empty while closed
- * @param isHeld opened by the operator; stays open until the operator closes it
+ * @param enabled whether errors open the circuit; the operator can always open it
+ * @param errorRate the error rate from 0 to 1: over the window while closed, over the trial connections while half-open
+ * @param why the reason why the circuit opened; empty while closed
+ * @param since when the circuit opened; empty while closed
+ * @param isHeld whether the operator opened the circuit, so that it stays open until the operator closes it
  */
 public record CircuitReport(
         ProxyTarget target,

@@ -7,10 +7,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Circuit breakers: targets without new connections because their connections fail.
+ * Circuit breakers, which stop new connections to targets whose connections fail.
  *
- * <p>An empty {@code proxy} means every proxy that has the target. Changes are refused with UNKNOWN_PROXY or UNKNOWN_TARGET, and
- * with NOT_NOW when the circuit's present state does not allow it.
+ * <p>An empty {@code proxy} means every proxy that has the target. Changes are refused with UNKNOWN_PROXY or
+ * UNKNOWN_TARGET, and with NOT_NOW if the circuit's current state does not allow them.
  */
 public interface Circuits {
 

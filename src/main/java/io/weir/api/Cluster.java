@@ -10,8 +10,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The cluster that this node belongs to. {@code :cluster} of the settings starts it. A node without a cluster answers too, with
- * the state DISABLED.
+ * The cluster that this node belongs to, as configured by {@code :cluster}. A node without a cluster reports the state
+ * DISABLED.
  */
 public interface Cluster {
 
@@ -21,12 +21,15 @@ public interface Cluster {
     /** The present state. Does not block. */
     ClusterStatus status();
 
-    /** What this node must still receive from peers before it is ready. Empty: nothing. */
+    /** Describes the state that this node must still receive from peers before it is ready; empty if there is none. */
     default Optional<String> behind() {
         return status().behind();
     }
 
-    /** What people call a node: its host name if its id is generated, with the id beside it if two are alike; else its id. */
+    /**
+     * A node's display name. For a generated id this is the host name, followed by the id if the host name is
+     * ambiguous. Otherwise it is the id.
+     */
     default String nameOf(NodeId node) {
         return node.name();
     }
@@ -66,23 +69,22 @@ public interface Cluster {
     }
 
     /**
-     * Exchanges facts and compares connections with all peers now. Waits until all living peers agree or {@link
-     * SyncResult#PATIENCE} has passed. Without this call, it happens with one peer each {@code :push-pull-interval-ms}. Refused
-     * with NOT_NOW without a cluster.
+     * Exchanges facts and compares connections with all peers now. Waits until all live peers agree or {@link
+     * SyncResult#PATIENCE} has passed. The same exchange runs in the background with one peer every {@code
+     * :push-pull-interval-ms}. Refused with NOT_NOW without a cluster.
      */
     SyncResult synchronise();
 
     /**
-     * Declares a fact about a target on all nodes, including this one. The latest fact about health holds; a drain holds until it
-     * is undone. Refused with NOT_NOW without a cluster, if facts of this kind are not shared, and if too many facts about
-     * targets that are not configured here are known already.
+     * Declares a target's state on all nodes, including this one. For health the latest declaration wins; a drain lasts
+     * until it is undone. Refused with NOT_NOW without a cluster, if this kind of state is not shared, or if this node
+     * already stores too many facts about targets that it does not have.
      */
     void broadcast(Decision decision);
 
     /**
-     * Removes a node that is dead or has left from the member lists of this node and its running peers, which clears {@code peer_dead}.
-     * Refused with NOT_NOW for any other node. The default is for programs that implemented an earlier version of this interface:
-     * it refuses with UNSUPPORTED.
+     * Removes a dead or departed node from the member lists of this node and its running peers, which clears {@code
+     * peer_dead}. Refused with NOT_NOW for any other node. The default implementation refuses with UNSUPPORTED.
      */
     default void forget(NodeId node) {
         throw new RefusedException(

@@ -7,9 +7,9 @@ import java.util.UUID;
 /**
  * A node of the cluster, as this node sees it.
  *
- * @param boot a new id for each start of the node
- * @param address where peers reach it
- * @param since how long it has been in its state
+ * @param boot an id that changes each time the node starts
+ * @param address the address at which peers reach the node
+ * @param since how long the node has been in its state
  */
 public record ClusterNode(NodeId node, State state, UUID boot, String address, Duration since) {
 

@@ -14,17 +14,18 @@ import java.util.TreeSet;
  * The state of the cluster, as this node sees it.
  *
  * @param node this node's name; empty without a cluster
- * @param nodes all members and the last former ones, by name, including this node
- * @param seeds peers that are asked first, and again while they are missing
+ * @param nodes all members and recent former members, sorted by name, including this node
+ * @param seeds the peers that are contacted first, and retried while they are missing
  * @param insecure whether this node runs without keys on an address that other hosts can reach
- * @param keys number of keys in the keyring; 0: links are not encrypted
- * @param behind what this node must still receive from peers before it is ready; empty once it was in sync since its start
- * @param trouble why this node is not a member although the cluster is enabled, or which seeds do not answer while it is alone
- * @param facts state of the exchange of facts
- * @param flows state of the replication of connections; NONE if disabled
- * @param promoted connections of peers that this node took over since the data path was loaded
- * @param refused refused connections and frames of peers, by reason
- * @param withoutForwardSecrecy peers whose version has encrypted links without forward secrecy
+ * @param keys the number of keys in the keyring; 0 if links are not encrypted
+ * @param behind the state that this node must still receive before it is ready; empty after its first synchronization
+ * @param trouble why this node is not a member although the cluster is enabled, or which seeds do not answer while it
+ *     is alone
+ * @param facts the state of the exchange of facts
+ * @param flows the state of connection replication; NONE if disabled
+ * @param promoted the number of connections taken over from peers since the data path was loaded
+ * @param refused the number of refused peer connections and frames, by reason
+ * @param withoutForwardSecrecy the peers whose version encrypts links without forward secrecy
  */
 public record ClusterStatus(
         State state,

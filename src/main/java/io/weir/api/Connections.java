@@ -7,8 +7,8 @@ import io.weir.stats.Cursor;
 import java.util.Optional;
 
 /**
- * The connections in the flow table. A call walks the whole table, which takes time if it is large. Only the pages of a list share
- * their walks, as long as each is asked for within 30 s of the one before.
+ * The connections in the flow table. Each call scans the whole table, which is slow if it is large. Consecutive pages
+ * of a list share a scan if they are requested within 30 s of each other.
  */
 public interface Connections {
 
@@ -31,10 +31,11 @@ public interface Connections {
     }
 
     /**
-     * A page, in the order of {@link Cursor}. Connections that begin or end meanwhile do not make others be missed or repeated.
+     * Returns a page, in the order of {@link Cursor}. Connections that open or close between pages do not cause others
+     * to be skipped or repeated.
      *
-     * @param after the {@code next} of the page before; empty: from the beginning
-     * @param limit size of the page, at least 1
+     * @param after the previous page's {@code next}; empty for the first page
+     * @param limit the page size, at least 1
      */
     Page list(ConnectionFilter filter, Optional<Cursor> after, int limit);
 

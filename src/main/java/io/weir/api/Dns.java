@@ -15,7 +15,7 @@ public interface Dns {
     /** The host names of one proxy's targets. Refused with UNKNOWN_PROXY. */
     List<NameStatus> of(String proxy);
 
-    /** Empty if no target has the name. */
+    /** The status of a host name; empty if no target has the name. */
     Optional<NameStatus> find(String host);
 
     /**

@@ -9,13 +9,13 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A drain that goes on or has ended.
+ * A running or finished drain.
  *
- * @param endedAt empty while it goes on
- * @param timeout after which the drain ends even if connections are left
- * @param current the proxy's open connections and half-open flows to the target, when last counted
- * @param initial connections at the start
- * @param uncounted nodes that have not reported their connections yet
+ * @param endedAt when the drain ended; empty while it is running
+ * @param timeout the time after which the drain ends even if connections remain
+ * @param current the proxy's open and half-open connections to the target at the last count
+ * @param initial the number of connections when the drain started
+ * @param uncounted the nodes that have not reported their connections yet
  */
 public record DrainReport(
         ProxyTarget target,

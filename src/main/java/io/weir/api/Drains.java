@@ -9,46 +9,46 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Drained targets get no new connections; the existing ones go on. The target's weight stays 0 until {@link #undrain}, also after
- * the drain has ended.
+ * Drains stop new connections to a target, while existing connections continue. The target's weight stays 0 until
+ * {@link #undrain}, even after the drain has ended.
  *
- * <p>An empty {@code proxy} means every proxy that has the target. Refused with UNKNOWN_PROXY or UNKNOWN_TARGET when there is
- * no such target.
+ * <p>An empty {@code proxy} means every proxy that has the target. Refused with UNKNOWN_PROXY or UNKNOWN_TARGET if
+ * there is no such target.
  */
 public interface Drains {
 
     /**
-     * Begins; returns once the data path sends no new connection there. Refused with NOT_NOW when it is drained already in
-     * all of those proxies.
+     * Starts a drain, and returns once the data path sends no new connections to the target. Refused with NOT_NOW if
+     * the target is already drained in all selected proxies.
      *
-     * @param timeout after which the drain counts as ended; empty: as configured
-     * @return the target's drains in those proxies, once all of them are over: COMPLETED, TIMEOUT or CANCELLED. Fails with
-     *     CLOSED when the load balancer is closed before.
+     * @param timeout the time after which the drain ends; empty for the configured timeout
+     * @return the drains, once all are COMPLETED, TIMEOUT or CANCELLED. Fails with CLOSED if the load balancer is
+     *     closed first.
      */
     CompletionStage<List<DrainReport>> start(Optional<String> proxy, Endpoint target, Optional<Duration> timeout);
 
-    /** In one proxy, with the configured timeout. */
+    /** Starts a drain in one proxy, with the configured timeout. */
     default CompletionStage<List<DrainReport>> start(String proxy, Endpoint target) {
         return start(Optional.of(proxy), target, Optional.empty());
     }
 
-    /** In one proxy. */
+    /** Starts a drain in one proxy. */
     default CompletionStage<List<DrainReport>> start(String proxy, Endpoint target, Duration timeout) {
         return start(Optional.of(proxy), target, Optional.of(timeout));
     }
 
     /**
-     * Waits until no drain of the target is under way.
+     * Waits until all drains of the target have ended, or until the timeout.
      *
-     * @return its drains in all proxies, as they are then or when the patience ends; none if it was never drained
-     * @throws InterruptedWaitException if the thread was interrupted; the drain goes on
+     * @return the target's drains in all proxies; empty if it was never drained
+     * @throws InterruptedWaitException if the thread was interrupted; the drain continues
      */
-    List<DrainReport> await(Endpoint target, Duration patience);
+    List<DrainReport> await(Endpoint target, Duration timeout);
 
     /** Gives the target its weight back. Refused with NOT_NOW when it is not drained. */
     void undrain(Optional<String> proxy, Endpoint target);
 
-    /** In one proxy. */
+    /** Gives the target its weight back in one proxy. */
     default void undrain(String proxy, Endpoint target) {
         undrain(Optional.of(proxy), target);
     }

@@ -7,8 +7,8 @@ import java.util.Set;
 /**
  * The state of the exchange of facts (health, circuits, drains).
  *
- * @param undrawn living peers whose facts this node has not received since they joined
- * @param counts since the start
+ * @param undrawn the live peers whose facts this node has not received since they joined
+ * @param counts the counters since the node started
  */
 public record FactStatus(Set<NodeId> undrawn, FactCounts counts) {
 

@@ -27,7 +27,7 @@ public interface Health {
     /** Whether the target's health allows new connections. Refused with UNKNOWN_TARGET. */
     boolean isHealthy(String proxy, Endpoint target);
 
-    /** Refused with UNKNOWN_PROXY. */
+    /** Whether all targets of the proxy are healthy. Refused with UNKNOWN_PROXY. */
     default boolean isAllHealthy(String proxy) {
         return of(proxy).stream().allMatch(TargetHealth::isHealthy);
     }
@@ -40,7 +40,7 @@ public interface Health {
     /** Overrides the checks until {@link #release}. Refused with UNKNOWN_PROXY or UNKNOWN_TARGET. */
     void force(String proxy, Endpoint target, boolean healthy);
 
-    /** The checks count again. Refused with UNKNOWN_PROXY or UNKNOWN_TARGET. */
+    /** Ends {@link #force}, so that the checks decide again. Refused with UNKNOWN_PROXY or UNKNOWN_TARGET. */
     void release(String proxy, Endpoint target);
 
     /**

@@ -12,6 +12,6 @@ public interface Interfaces {
     /** Detaches from interfaces until they are attached again, even if a listener names them. Refused with UNKNOWN_INTERFACE. */
     void detach(List<String> names);
 
-    /** All wanted interfaces, with the mode or the reason why the data path is not attached. */
+    /** All interfaces that need the data path, each with its attach mode or the reason why it is not attached. */
     List<HookStatus> list();
 }

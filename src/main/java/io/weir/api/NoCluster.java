@@ -7,7 +7,7 @@ import io.weir.model.NodeId;
 import io.weir.model.Subscription;
 import io.weir.policy.Decision;
 
-/** The answers of a node without a cluster. */
+/** The {@link Cluster} of a node that runs alone. */
 final class NoCluster implements Cluster {
 
     @Override

@@ -10,12 +10,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The operations of a running load balancer. Each change blocks until the data path has it. No change disturbs established
- * connections.
+ * The operations of a running load balancer. Each change blocks until the data path has applied it. No change disturbs
+ * established connections.
  *
- * <p>Changes throw {@link io.weir.engine.RefusedException} if they contradict the present state (nothing has changed; the
- * exception has the reason), {@link io.weir.engine.DataplaneException} if the kernel refused (Weir keeps trying), and {@link
- * InterruptedWaitException} if the calling thread was interrupted (the change goes on).
+ * <p>Changes throw {@link io.weir.engine.RefusedException} if they conflict with the current state (nothing has
+ * changed; the exception has the reason), {@link io.weir.engine.DataplaneException} if the kernel refused (Weir keeps
+ * trying), and {@link InterruptedWaitException} if the calling thread was interrupted (the change continues).
  */
 public interface Operations extends AutoCloseable {
 
@@ -35,8 +35,8 @@ public interface Operations extends AutoCloseable {
     Routes routes(String proxy);
 
     /**
-     * The SNI routes of a proxy. Each operation on them checks that the proxy exists. The default is for programs that implemented
-     * this interface before it had the method: it refuses with UNSUPPORTED.
+     * The SNI routes of a proxy. Each operation on them checks that the proxy exists. The default implementation
+     * refuses with UNSUPPORTED.
      */
     default SniRoutes sniRoutes(String proxy) {
         throw new RefusedException(
@@ -75,13 +75,13 @@ public interface Operations extends AutoCloseable {
     /** Turns flow events and the totals of each connection on or off. */
     void enableStatistics(boolean enabled);
 
-    /** Does nothing: least connections always compares the present connections. */
+    /** Does nothing, because least-connections always compares live connection counts. */
     void rebalance();
 
     /** The present state. Does not block. */
     Snapshot status();
 
-    /** Stops the control plane. The data path goes on forwarding. */
+    /** Stops the control plane. The data path keeps forwarding. */
     @Override
     void close();
 }

@@ -8,31 +8,34 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** The clients that proxies with stored persistence keep with their servers. */
+/** The persistence table, which maps clients to servers for proxies with stored persistence. */
 public interface Persistence {
     /**
+     * One client's entry.
+     *
      * @param group the proxies' {@code :group}, or the name of a proxy without one
-     * @param server with the port of the client's latest connection
-     * @param left until it is forgotten; each connection of the client renews it
+     * @param server the server, with the port of the client's latest connection
+     * @param left the time until the entry expires; each new connection of the client renews it
      */
     record Entry(String group, Cidr client, Endpoint server, Duration left) {}
 
     /**
-     * Selects entries. What is empty selects all.
+     * Selects entries. An empty field matches everything.
      *
-     * @param proxy selects those of its group. Refused with UNKNOWN_PROXY, or with NOT_NOW if it stores no clients
+     * @param proxy selects the entries of this proxy's group. Refused with UNKNOWN_PROXY, or with NOT_NOW if the proxy
+     *     has no stored persistence
      */
     record Filter(Optional<String> proxy, Optional<IpAddress> client, Optional<IpAddress> server) {
         public static final Filter ALL = new Filter(Optional.empty(), Optional.empty(), Optional.empty());
     }
 
-    /** Sorted by group and client. */
+    /** Returns the matching entries, sorted by group and client. */
     List<Entry> list(Filter filter);
 
     /**
-     * Forgets the clients' servers on all nodes. Their connections go on, and their next ones choose anew.
+     * Removes the matching entries on all nodes. Existing connections continue, and new ones select a server again.
      *
-     * @return how many clients there were
+     * @return the number of removed entries
      */
     int clear(Filter filter);
 }

@@ -13,10 +13,10 @@ import java.util.Optional;
 /** The listening services. */
 public interface Proxies {
 
-    /** Refused with DUPLICATE_NAME, LISTENER_CONFLICT, INVALID_GROUP, UNRESOLVED_NAME or NO_ROOM. */
+    /** Adds a proxy. Refused with DUPLICATE_NAME, LISTENER_CONFLICT, INVALID_GROUP, UNRESOLVED_NAME or NO_ROOM. */
     void add(Proxy proxy);
 
-    /** New connections stop, established ones go on. Refused with UNKNOWN_PROXY. */
+    /** Removes a proxy. Its established connections continue. Refused with UNKNOWN_PROXY. */
     void remove(String name);
 
     /** Replaces the targets and weights of the default group. Refused with UNKNOWN_PROXY, INVALID_GROUP or NO_ROOM. */
@@ -32,9 +32,8 @@ public interface Proxies {
     Subscription<WeightsNotice> subscribe(int capacity);
 
     /**
-     * Subscribes to changes of the source routes and SNI routes of all proxies. Those of one step, such as a reload, come as one
-     * list and take one place of the capacity. The default is for programs that implemented an earlier version of this interface:
-     * it refuses with UNSUPPORTED.
+     * Subscribes to changes of the source routes and SNI routes of all proxies. The changes of one operation, such as a
+     * reload, arrive as one list, which counts as one event. The default implementation refuses with UNSUPPORTED.
      */
     default Subscription<List<RouteChange>> subscribeRoutes(int capacity) {
         throw new RefusedException(

@@ -8,13 +8,13 @@ import java.util.List;
 /** The source routes of one proxy. All operations are refused with UNKNOWN_PROXY if the proxy does not exist. */
 public interface Routes {
 
-    /** Refused with DUPLICATE_ROUTE, INVALID_GROUP, UNRESOLVED_NAME or NO_ROOM. */
+    /** Adds a route. Refused with DUPLICATE_ROUTE, INVALID_GROUP, UNRESOLVED_NAME or NO_ROOM. */
     void add(SourceRoute route);
 
-    /** Refused with UNKNOWN_ROUTE. */
+    /** Removes a route. Refused with UNKNOWN_ROUTE. */
     void remove(SourceRoute.Source source);
 
-    /** Refused with UNKNOWN_ROUTE, INVALID_GROUP or NO_ROOM. */
+    /** Replaces a route's targets. Refused with UNKNOWN_ROUTE, INVALID_GROUP or NO_ROOM. */
     void replaceTargets(SourceRoute.Source source, Group group);
 
     /** All routes with the configured and the effective weight of each target, and the reason. */

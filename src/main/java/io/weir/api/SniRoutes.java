@@ -6,21 +6,24 @@ import io.weir.model.SniRoute;
 import java.util.List;
 
 /**
- * The SNI routes of one proxy. All operations are refused with UNKNOWN_PROXY if the proxy does not exist. Names are compared {@link
- * SniRoute#normalised normalised}; an impossible one throws {@link IllegalArgumentException}.
+ * The SNI routes of one proxy. All operations are refused with UNKNOWN_PROXY if the proxy does not exist. Names are
+ * {@link SniRoute#normalised normalised} first; an invalid name throws {@link IllegalArgumentException}.
  */
 public interface SniRoutes {
 
-    /** Refused with DUPLICATE_ROUTE, INVALID_GROUP, NO_ROOM, or INVALID_ROUTE if the proxy takes no TCP. */
+    /**
+     * Adds a route. Refused with DUPLICATE_ROUTE, INVALID_GROUP, NO_ROOM, or INVALID_ROUTE if the proxy does not listen
+     * on TCP.
+     */
     void add(SniRoute route);
 
-    /** Takes the place of the route with the same name, in one step. Refused with UNKNOWN_ROUTE, INVALID_GROUP or NO_ROOM. */
+    /** Atomically replaces the route with the same name. Refused with UNKNOWN_ROUTE, INVALID_GROUP or NO_ROOM. */
     void replace(SniRoute route);
 
     /** Like {@link #replace}, and keeps the route's session persistence. */
     void replaceTargets(String hostname, Group group);
 
-    /** Refused with UNKNOWN_ROUTE. */
+    /** Removes a route. Refused with UNKNOWN_ROUTE. */
     void remove(String hostname);
 
     /** All routes with the configured and the effective weight of each target, and the reason. */

@@ -21,11 +21,11 @@ import java.util.function.Supplier;
 public interface Stats {
 
     /**
-     * The number of open connections, and the traffic of open and closing ones, in packets and in bytes with IP headers. Traffic is
-     * zero unless statistics are enabled.
+     * The number of open connections, and the traffic of open and closing ones, in packets and in bytes with IP
+     * headers. Traffic is zero unless statistics are enabled.
      *
-     * @param totalPacketsForward from clients to targets
-     * @param totalPacketsReverse from targets to clients
+     * @param totalPacketsForward the packets from clients to targets
+     * @param totalPacketsReverse the packets from targets to clients
      */
     record ConnectionStats(
             long totalConnections,
@@ -35,10 +35,10 @@ public interface Stats {
             long totalBytesReverse) {}
 
     /**
-     * Traffic of targets since each got its index in the data path. A count that falls has restarted.
+     * The traffic of each target since it was added to the data path. A counter that decreases was reset.
      *
-     * @param targets traffic over all proxies, also of removed targets
-     * @param opened new connections by proxy and target; absent if there were none
+     * @param targets the traffic over all proxies, including removed targets
+     * @param opened the number of new connections by proxy and target; pairs without any are absent
      */
     record TargetTraffic(Map<Endpoint, Traffic> targets, Map<ProxyTarget, Long> opened) {
 
@@ -75,12 +75,12 @@ public interface Stats {
         return Map.of();
     }
 
-    /** Packets that were not plainly forwarded, by reason, since the data path was loaded. */
+    /** The numbers of packets that were dropped or handled specially, by reason, since the data path was loaded. */
     List<Verdict> verdicts();
 
     /**
-     * What TLS hellos led to: each outcome of each proxy with SNI routes, by its name. A count that falls has restarted. The default
-     * is for programs that implemented this interface before it had the method.
+     * The number of TLS ClientHellos with each outcome, by the name of the proxy. A counter that decreases was reset.
+     * The default implementation returns an empty map.
      */
     default Map<String, Map<HelloOutcome, Long>> hellos() {
         return Map.of();
@@ -99,10 +99,10 @@ public interface Stats {
      */
     Subscription<FlowEvent> subscribe(int capacity);
 
-    /** The same events, each with the source that its connection has at the target. */
+    /** Like {@link #subscribe}, but each event also has the source address that the target sees. */
     default Subscription<Sourced<FlowEvent>> subscribeWithSources(int capacity) {
         throw new RefusedException(
-                RefusedException.Reason.UNSUPPORTED, "these statistics do not tell the sources of connections");
+                RefusedException.Reason.UNSUPPORTED, "these statistics do not report the sources of connections");
     }
 
     /** Flow events that were lost because the data path's buffer was full. */

@@ -15,7 +15,7 @@ import java.util.function.Predicate;
  */
 public record SyncResult(Set<NodeId> agreed, Set<NodeId> behind, Set<NodeId> gone) {
 
-    /** The longest wait. A million connections take less. */
+    /** The timeout of a synchronization, which is enough for a million connections. */
     public static final Duration PATIENCE = Duration.ofSeconds(20);
 
     public SyncResult {
@@ -25,9 +25,11 @@ public record SyncResult(Set<NodeId> agreed, Set<NodeId> behind, Set<NodeId> gon
     }
 
     /**
-     * @param asked living peers at the start
-     * @param living living peers now
-     * @param isBehind whether a living peer is behind
+     * Sorts the peers into the three sets.
+     *
+     * @param asked the peers that were alive at the start
+     * @param living the peers that are alive now
+     * @param isBehind whether a live peer is not synchronized yet
      */
     public static SyncResult of(Set<NodeId> asked, Set<NodeId> living, Predicate<NodeId> isBehind) {
         Set<NodeId> agreed = new TreeSet<>();

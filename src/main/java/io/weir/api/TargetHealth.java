@@ -11,12 +11,12 @@ import java.util.Set;
 /**
  * The health of a target.
  *
- * @param status result of the checks; UNKNOWN before the first result, and without checks
- * @param error of the last failed check; empty if there is none or the target is healthy again
- * @param since since when it has this status
- * @param forced the operator's override: true healthy, false administratively down
+ * @param status the result of the checks; UNKNOWN before the first result, and without checks
+ * @param error the error of the last failed check; empty if there is none or the target is healthy again
+ * @param since when the target got this status
+ * @param forced the operator's override: true for healthy, false for administratively down
  * @param checks the check and its last result; empty if this node does not check the target
- * @param checkedBy other nodes that check the target instead of this one
+ * @param checkedBy the other nodes that check the target instead of this one
  */
 public record TargetHealth(
         ProxyTarget target,
@@ -31,7 +31,9 @@ public record TargetHealth(
         checkedBy = Set.copyOf(checkedBy);
     }
 
-    /** Whether its health allows new connections. UNKNOWN does only if the target is not checked. */
+    /**
+     * Whether the target's health allows new connections. UNKNOWN counts as healthy only if the target is not checked.
+     */
     public boolean isHealthy() {
         return forced.orElse(
                 status == HealthTrack.Status.HEALTHY || status == HealthTrack.Status.UNKNOWN && checks.isEmpty());

@@ -7,14 +7,14 @@ import java.util.Optional;
 /**
  * The settings of the admin API.
  *
- * @param enabled whether it listens
- * @param bind the address to listen on; without a key only a loopback address
+ * @param enabled whether the API is served
+ * @param bind the address to listen on, which must be a loopback address unless there is a key
  * @param port the port to listen on
  * @param apiKey the key that callers must send, at least 8 characters
- * @param apiKeyFile a file with this key, instead of {@code apiKey}
+ * @param apiKeyFile a file with the key, instead of {@code apiKey}
  * @param readOnlyKeyFile a file with a key that only allows reading
- * @param tls certificate and key; empty for HTTP without TLS
- * @param allowedOrigins other origins whose web pages may call the API
+ * @param tls the certificate and private key; empty for plain HTTP
+ * @param allowedOrigins other origins whose web pages may call the API (CORS)
  */
 public record AdminApi(
         boolean enabled,
@@ -26,7 +26,7 @@ public record AdminApi(
         Optional<Tls> tls,
         Optional<List<String>> allowedOrigins) {
 
-    /** PEM files. */
+    /** The PEM files with the certificate and the private key. */
     public record Tls(Path certificate, Path key) {}
 
     /** The length of the shortest API key. */

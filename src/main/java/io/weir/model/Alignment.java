@@ -6,15 +6,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds which elements of a list are the same objects as in an earlier version of it. Lists that differ in one place, as after
- * most changes, are walked once without hashing.
+ * Matches the elements of a list, by identity, with those of an earlier version of the list. The common case, a
+ * difference in one place, needs one pass and no hashing.
  */
 public final class Alignment {
 
     private Alignment() {}
 
     /**
-     * @return for each element of {@code after} its position in {@code before}, -1 if it is new; no position comes twice
+     * Returns the index in {@code before} of each element of {@code after}, or -1 for a new element. No index occurs
+     * twice.
      */
     public static int[] of(List<?> before, List<?> after) {
         int[] positions = new int[after.size()];
@@ -39,7 +40,9 @@ public final class Alignment {
         return positions;
     }
 
-    /** The elements of the earlier list that are at none of these positions. */
+    /**
+     * Returns the elements of {@code before} whose index is not in {@code positions}, that is, the removed elements.
+     */
     public static <T> List<T> missing(List<T> before, int[] positions) {
         boolean[] kept = new boolean[before.size()];
         for (int position : positions) {

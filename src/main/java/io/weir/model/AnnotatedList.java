@@ -8,14 +8,28 @@ import java.util.Map;
 import java.util.RandomAccess;
 
 /**
- * An immutable list with a note attached. A record has no state but its components, and one more component in a released record would
- * break the record patterns of programs. Only a list among the components can be a class of ours, so such a record keeps its new
- * options as the note of that list. The note is ignored by {@code equals}.
+ * An immutable list that carries the hidden fields of a released record. This is the only mechanism for such fields.
+ *
+ * <p>A released record cannot gain a component, because that would break record patterns in users' programs, and a
+ * record has no other state. So a field that was added later is stored as a note on one of the record's lists:
+ * <ul>
+ * <li>{@link Proxy}: its options, on the SNI routes
+ * <li>{@link Listen}: further VIPs and {@code isLocal}, on the interfaces
+ * <li>{@link Group}: the options of targets, on the targets
+ * <li>{@link HealthCheck}: its options, on the expected codes
+ * <li>{@link Cluster} and {@link Settings}: newer settings, on the cluster's seeds
+ * <li>{@code Probe}: its proxy, on the check's expected codes
+ * <li>{@code Connections.Page}: translated sources, on the connections
+ * </ul>
+ *
+ * <p>Calling such a record's constructor with a different list loses the hidden fields, so copy it only with its {@code
+ * with} methods. {@code HiddenFieldsTest} enforces this. A note holds only values of the Java API, never internal data.
+ * The list's {@code equals} ignores notes, so each record compares them itself.
  */
 public final class AnnotatedList<T> extends AbstractList<T> implements RandomAccess {
 
     private final List<T> elements;
-    /** Each note by the value that a plain list stands for. */
+    /** The notes, keyed by their default values. */
     private final Map<Object, Object> notes;
 
     private AnnotatedList(List<T> elements, Map<Object, Object> notes) {
@@ -24,9 +38,10 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
     }
 
     /**
-     * Returns the elements with this note, which replaces one of the same kind. Notes of other kinds stay.
+     * Returns the elements with the given note, which replaces an earlier note of the same kind. Notes of other kinds
+     * are kept.
      *
-     * @param none the note that a plain list stands for, which also names the kind
+     * @param none the note's default value, which also identifies its kind
      */
     public static <T, N> List<T> of(List<T> elements, N note, N none) {
         List<T> plain = elements instanceof AnnotatedList<T> other ? other.elements : List.copyOf(elements);
@@ -36,12 +51,12 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
         return notes.isEmpty() ? plain : new AnnotatedList<>(plain, Map.copyOf(notes));
     }
 
-    /** As {@link List#copyOf}, but the note stays. */
+    /** Like {@link List#copyOf}, but keeps the notes. */
     public static <T> List<T> copyOf(List<T> list) {
         return list instanceof AnnotatedList ? list : List.copyOf(list);
     }
 
-    @SuppressWarnings("unchecked") // a note has the type of its kind
+    @SuppressWarnings("unchecked") // a note has the same type as its default value
     public static <N> N note(List<?> list, N none) {
         return list instanceof AnnotatedList<?> annotated ? (N) annotated.notes.getOrDefault(none, none) : none;
     }

@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** Targets without a port of their own. They get the port that the client asked for, so their listener has several. */
+/**
+ * Validates targets without a port. They receive the port that the client connected to, so their listener must have
+ * several ports.
+ */
 final class AnyPortTargets {
 
     private AnyPortTargets() {}
@@ -13,7 +16,7 @@ final class AnyPortTargets {
     /**
      * Finds targets without a port behind a listener with one port.
      *
-     * @param proxy its position
+     * @param proxy the proxy's index in the configuration
      */
     static void checkListenerPort(int proxy, Group group, Consumer<Contradiction> found) {
         for (Target target : group.targets()) {
@@ -23,7 +26,9 @@ final class AnyPortTargets {
         }
     }
 
-    /** Finds targets whose health check does not know its port. Few listeners have several ports, so this is cheap. */
+    /**
+     * Finds targets whose health check has no port to connect to. Few listeners have several ports, so this is cheap.
+     */
     static void checkHealthPorts(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
         for (int i = 0; i < proxies.size(); i++) {
             int number = i;

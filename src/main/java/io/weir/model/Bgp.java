@@ -6,14 +6,17 @@ import java.nio.file.Path;
 /**
  * How a node announces its VIPs through BIRD.
  *
- * @param routeTable the kernel's routing table from which BIRD learns them
- * @param controlSocket where BIRD tells of its sessions
+ * @param routeTable the kernel routing table from which BIRD learns the VIPs
+ * @param controlSocket BIRD's control socket, used to query the sessions
  */
 public record Bgp(boolean enabled, int routeTable, Path controlSocket) {
 
     public static final Bgp DEFAULT = new Bgp(false, 179, Path.of("/run/bird/bird.ctl"));
 
-    /** The routes are black holes, and the tables from 253 to 255 are those that the kernel routes by. */
+    /**
+     * The highest allowed table. The routes are blackhole routes, so they must stay out of the kernel's own tables 253
+     * to 255.
+     */
     public static final int LAST_TABLE = 252;
 
     public Bgp {

@@ -6,16 +6,20 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * What a node announces by BGP, and to whom.
+ * The VIPs that a node announces by BGP, and its BGP sessions.
  *
- * @param trouble why the sessions are not known, or the VIPs cannot be given to BIRD
+ * @param trouble the error, if the sessions cannot be queried or the VIPs cannot be passed to BIRD
  */
 public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String> trouble) {
 
-    /** Of a node that does not use BGP. */
+    /** The status of a node that does not use BGP. */
     public static final BgpStatus NONE = new BgpStatus(List.of(), List.of(), Optional.empty());
 
-    /** @param withheld why it is not announced; empty if it is */
+    /**
+     * A VIP of this node.
+     *
+     * @param withheld the reason why the VIP is not announced; empty if it is announced
+     */
     public record Vip(IpAddress address, Optional<String> withheld) {
 
         public boolean isAnnounced() {
@@ -24,9 +28,11 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
     }
 
     /**
-     * @param name of BIRD's protocol
-     * @param state of BGP as BIRD names it, in lower case
-     * @param exported the VIPs that the neighbour was told
+     * A BGP session.
+     *
+     * @param name the name of the protocol in BIRD
+     * @param state the BGP state as BIRD names it, in lower case
+     * @param exported the VIPs that were announced to the neighbour
      * @param error why the session last ended; may be empty
      */
     public record Session(String name, String neighbor, String state, List<String> exported, String error) {
@@ -36,13 +42,13 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
         }
     }
 
-    /** Whether any router was told of a VIP. */
+    /** Whether the VIP was announced to at least one router. */
     public boolean isExported(Vip vip) {
         return sessions.stream()
                 .anyMatch(session -> session.exported().contains(vip.address().toString()));
     }
 
-    /** What keeps routers from sending the announced VIPs here. */
+    /** The problems that prevent routers from sending traffic for the announced VIPs to this node. */
     public List<Outage> outages() {
         Stream<Outage> down = sessions.stream()
                 .filter(session -> !session.established())

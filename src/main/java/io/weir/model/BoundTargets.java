@@ -10,12 +10,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Targets with a zone. Their address is only valid on one interface, so no routing table leads to them. */
+/** Validates link-local targets. Their address is valid on only one interface (the zone), so they have no route. */
 public final class BoundTargets {
 
     private BoundTargets() {}
 
-    /** Always empty: no interface needs TC for such a target any more, because XDP passes their packets to TC. */
+    /** Always empty, because XDP passes the packets of these targets to TC. Kept for compatibility. */
     public static Set<String> needTc(List<Proxy> proxies) {
         return Set.of();
     }
@@ -39,7 +39,7 @@ public final class BoundTargets {
         }
     }
 
-    /** Called for each proxy at each change. Nearly all have no such target, so this must be cheap and uses no iterators. */
+    /** Returns the proxy's link-local targets. This runs for every proxy on every change, so it avoids streams. */
     private static Set<Endpoint> in(Proxy proxy) {
         Set<Endpoint> found = collect(proxy.defaultGroup(), Set.of());
         List<SourceRoute> routes = proxy.sourceRoutes();
@@ -52,7 +52,7 @@ public final class BoundTargets {
         return found;
     }
 
-    /** @return the given set, or a larger copy */
+    /** Returns {@code before} plus the group's link-local targets. The set is copied only if something is added. */
     private static Set<Endpoint> collect(Group group, Set<Endpoint> before) {
         Set<Endpoint> found = before;
         List<Target> targets = group.targets();

@@ -6,10 +6,10 @@ import java.util.function.UnaryOperator;
 /**
  * A value that differs between two configurations.
  *
- * @param path its place; list elements by name: {@code proxies[web].default-target[10.0.0.1:80].weight}
- * @param before as in the file; empty: added
- * @param after as in the file; empty: removed
- * @param needsRestart whether it takes effect only after a restart
+ * @param path the value's path, with list elements by name: {@code proxies[web].default-target[10.0.0.1:80].weight}
+ * @param before the old value in the file's notation; empty if it was added
+ * @param after the new value in the file's notation; empty if it was removed
+ * @param needsRestart whether the change takes effect only after a restart
  */
 public record Change(String path, Optional<String> before, Optional<String> after, boolean needsRestart) {
 
@@ -22,8 +22,8 @@ public record Change(String path, Optional<String> before, Optional<String> afte
     }
 
     /**
-     * As {@link #line()}, but a changed value is whole, because the difference can be anywhere in it. What was added or removed can
-     * be a proxy with thousands of routes, and is cut after 2,000 characters.
+     * Like {@link #line()}, but shows a changed value in full, because the difference can be anywhere in it. An added
+     * or removed value can be a proxy with thousands of routes, and is truncated at 2,000 characters.
      */
     public String detailedLine() {
         return lineWith(before.isPresent() && after.isPresent() ? UnaryOperator.identity() : Change::bounded);

@@ -8,14 +8,15 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * What a {@link HealthCheck} sends and expects. Nodes compare their checks by the text of this record, so it has no maps or sets.
+ * What a {@link HealthCheck} sends and expects. Nodes compare checks by this record's {@code toString}, so it must not
+ * contain maps or sets, whose order varies.
  *
- * @param steps the dialogue over TCP, TLS or UDP; for HTTP, one step with what the body must contain
- * @param method of the HTTP request; empty for GET
- * @param headers further lines of that request, as in {@code Name: value}
- * @param query the name that a DNS server must have an answer for
- * @param user as whom the check logs in to a database, without a password
- * @param role that a database must have
+ * @param steps the dialogue over TCP, TLS or UDP; for HTTP, one step with the expected body text
+ * @param method the HTTP method; empty for GET
+ * @param headers additional HTTP headers, each as {@code Name: value}
+ * @param query the name that a DNS check looks up
+ * @param user the user name for a database login without a password
+ * @param role the replication role that a database must have
  * @param command the name of a program in {@link Settings#commands}
  */
 public record CheckOptions(
@@ -45,16 +46,16 @@ public record CheckOptions(
         REPLICA
     }
 
-    /** Sends, and then reads until the answer contains what is expected. Either may be left out. */
+    /** Sends a payload, then reads until the response contains the expected one. Both are optional. */
     public record Step(Optional<Payload> send, Optional<Payload> expect) {}
 
     /** Bytes, or a pattern of bytes. */
     public record Payload(Form form, String text) {
         public enum Form {
-            /** In UTF-8. */
+            /** Text, encoded as UTF-8. */
             TEXT,
             HEX,
-            /** A regular expression of Java, in which a character is a byte. It cannot be sent. */
+            /** A Java regular expression in which each character matches one byte. It can be expected, but not sent. */
             REGEX
         }
 
@@ -67,7 +68,7 @@ public record CheckOptions(
             return bytes(form, text);
         }
 
-        /** To be matched against bytes that are read as ISO 8859-1. */
+        /** The pattern to match against a response that was decoded as ISO 8859-1. */
         public Pattern pattern() {
             return pattern(form, text);
         }

@@ -3,10 +3,10 @@ package io.weir.model;
 import java.util.regex.Pattern;
 
 /**
- * A prefix; host bits are cleared.
+ * An IP prefix. The constructor clears the host bits.
  *
  * @param address the network address
- * @param prefixLength 0 to 32 or 0 to 128
+ * @param prefixLength 0 to 32 for IPv4, 0 to 128 for IPv6
  */
 public record Cidr(IpAddress address, int prefixLength) {
 
@@ -21,7 +21,7 @@ public record Cidr(IpAddress address, int prefixLength) {
         address = mask(address, prefixLength);
     }
 
-    /** Parses {@code address/length}, or an address, which is its own full-length prefix. */
+    /** Parses {@code address/length}. A bare address becomes a /32 or /128. */
     public static Cidr parse(String text) {
         int slash = text.indexOf('/');
         if (slash < 0) {

@@ -3,15 +3,15 @@ package io.weir.model;
 import java.time.Duration;
 
 /**
- * The settings of a circuit breaker, which takes a target out after too many errors.
+ * The settings of a circuit breaker, which stops sending connections to a target after too many errors.
  *
  * @param enabled whether errors open the circuit
- * @param errorThreshold the least errors in the window that can open it
- * @param errorRateThreshold the share of errors that opens it, above 0 and up to 1
+ * @param errorThreshold the minimum number of errors in the window before the circuit can open
+ * @param errorRateThreshold the error rate at which the circuit opens, above 0 and up to 1
  * @param halfOpenRequests how many new connections a half-open circuit lets through
  * @param resetTimeout the time from open to half-open
- * @param minRequests the least connections in the window for which the share of errors counts
- * @param window how long errors count
+ * @param minRequests the minimum number of connections in the window before the error rate is considered
+ * @param window the period over which errors are counted
  */
 public record CircuitBreaker(
         boolean enabled,

@@ -3,25 +3,28 @@ package io.weir.model;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.SourceRoute.Source;
 
-/** Parts of a configuration that are valid alone, but not together. Positions count from 0. */
+/**
+ * A conflict between parts of a configuration that are each valid alone. Proxies and routes are identified by their
+ * index, from 0.
+ */
 public sealed interface Contradiction {
 
-    /** The position of the refused proxy. */
+    /** The index of the refused proxy. */
     int proxy();
 
-    /** @param first position of the proxy that has the name already */
+    /** Two proxies have the same name. {@code first} is the index of the earlier one. */
     record NameTaken(int proxy, int first, String name) implements Contradiction {}
 
-    /** @param first position of the proxy that has the listener already */
+    /** Two proxies have the same listener. {@code first} is the index of the earlier one. */
     record ListenerTaken(int proxy, int first, Listener listener) implements Contradiction {}
 
     /** The clients of a source route and the VIP have different families. */
     record RouteUnreachable(int proxy, int route, Source source, Family clients, Family vip) implements Contradiction {}
 
-    /** @param first position of the route that has the source already */
+    /** Two source routes have the same source. {@code first} is the index of the earlier one. */
     record SourceTaken(int proxy, int route, int first, Source source) implements Contradiction {}
 
-    /** @param first position of the route that has the name already */
+    /** Two SNI routes have the same name. {@code first} is the index of the earlier one. */
     record SniNameTaken(int proxy, int route, int first, String hostname) implements Contradiction {}
 
     /** No longer reported: weights are relative. */
@@ -29,16 +32,19 @@ public sealed interface Contradiction {
 
     record TargetTwice(int proxy, GroupPlace group) implements Contradiction {}
 
-    /** No target can serve the clients, who are all of one family. */
+    /** No target of the group has the clients' address family. */
     record FamilyUnserved(int proxy, GroupPlace group, Family clients) implements Contradiction {}
 
-    /** A target with a zone that cannot be served. */
+    /** A link-local target that cannot be used. */
     record LinkLocal(int proxy, Endpoint target, Why why) implements Contradiction {
 
         public enum Why {
             /** No longer reported: XDP passes packets for another interface to TC. */
             NEEDS_TC,
-            /** {@code :reply-interfaces} does not name its interface, and the kernel never forwards link-local replies. */
+            /**
+             * The target's interface is missing in {@code :reply-interfaces}, and the kernel never forwards link-local
+             * replies.
+             */
             REPLIES_MISSED,
             /** Another target has the same address and port on another interface. */
             ALIKE
@@ -69,9 +75,9 @@ public sealed interface Contradiction {
     record NoPort(int proxy, Destination target, Why why) implements Contradiction {
 
         public enum Why {
-            /** Only a listener with several ports passes on the one that the client asked for. */
+            /** Only a listener with several ports forwards to the port that the client connected to. */
             ONE_LISTENER_PORT,
-            /** Its health checks need a port. */
+            /** The target's health check needs a port. */
             CHECKED
         }
 
@@ -88,7 +94,7 @@ public sealed interface Contradiction {
         }
     }
 
-    /** A group of a proxy. */
+    /** Identifies one target group within a proxy. */
     sealed interface GroupPlace {
         record Default() implements GroupPlace {}
 

@@ -33,16 +33,20 @@ public record ControlPlane(
         Optional<Path> vrrpNotifyFifo) {
 
     /**
+     * The settings of health checks.
+     *
      * @param enabled whether targets are checked at all
-     * @param defaults the values of keys that a target's own check does not have
-     * @param recoveryStep how long a recovered target has 25, 50 and 75 % of its weight
+     * @param defaults the default values for a target's own check
+     * @param recoveryStep the duration of each slow-start step (25, 50 and 75 % of the weight) after a target recovers
      */
     public record HealthChecks(boolean enabled, HealthCheck defaults, Duration recoveryStep) {
         public static final HealthChecks DEFAULT = new HealthChecks(false, HealthCheck.DEFAULT, Duration.ofSeconds(10));
     }
 
     /**
-     * @param timeout after which a drain ends although connections are left
+     * The settings of drains.
+     *
+     * @param timeout the time after which a drain ends even if connections remain
      * @param checkInterval how often the remaining connections are counted
      */
     public record Drains(Duration timeout, Duration checkInterval) {
@@ -53,9 +57,11 @@ public record ControlPlane(
     }
 
     /**
+     * The settings of target selection.
+     *
      * @param algorithm how a target is chosen
-     * @param weighted whether least-connections multiplies by the configured weight
-     * @param updateInterval has no effect: the data path compares the present connections
+     * @param weighted whether least-connections takes the configured weights into account
+     * @param updateInterval unused, because the data path compares live connection counts
      */
     public record LoadBalancing(Algorithm algorithm, boolean weighted, Duration updateInterval) {
         public static final LoadBalancing DEFAULT =
@@ -86,7 +92,7 @@ public record ControlPlane(
             return new RateLimits(Optional.empty(), Optional.of(rate));
         }
 
-        /** These limits, each replaced by the other one's if that has it. */
+        /** Returns these limits, overridden by those that are set in {@code other}. */
         public RateLimits with(RateLimits other) {
             return new RateLimits(other.perSource.or(() -> perSource), other.perTarget.or(() -> perTarget));
         }
@@ -95,9 +101,9 @@ public record ControlPlane(
     /**
      * A token bucket.
      *
-     * @param perSecond new connections a second on average, 1 to {@value #MAX}
-     * @param burst new connections at once, 1 to {@value #MAX}
-     * @param count what takes from the bucket
+     * @param perSecond the average number of new connections per second, 1 to {@value #MAX}
+     * @param burst the size of the bucket, 1 to {@value #MAX}
+     * @param count the event that consumes a token
      */
     public record Rate(int perSecond, int burst, Count count) {
 
@@ -124,10 +130,12 @@ public record ControlPlane(
     }
 
     /**
-     * @param enabled whether it listens
+     * The settings of the metrics endpoint.
+     *
+     * @param enabled whether metrics are served
      * @param bind the address to listen on
      * @param port the port to listen on
-     * @param path of the URL, with a leading slash
+     * @param path the URL path, with a leading slash
      */
     public record Metrics(boolean enabled, IpAddress bind, int port, String path) {
         public static final Metrics DEFAULT = new Metrics(false, IpAddress.parse("127.0.0.1"), 9090, "/metrics");

@@ -2,13 +2,13 @@ package io.weir.model;
 
 import java.time.Duration;
 
-/** The place of a target: an address, or a host name that is resolved to addresses. */
+/** Where a target is: an IP address, or a host name that is resolved to addresses. */
 public sealed interface Destination {
 
     /** The longest DNS name, in characters (RFC 1035, section 2.3.4). */
     int MAX_HOST_LENGTH = 253;
 
-    /** 1 to 65535; 0: the port that the client asked for. */
+    /** The port, 1 to 65535, or 0 for the port that the client connected to. */
     int port();
 
     /** Address or name, with the port. Identifies the target within its group. */
@@ -27,9 +27,11 @@ public sealed interface Destination {
     }
 
     /**
+     * A target that is given by host name.
+     *
      * @param host a DNS name
-     * @param port 1 to 65535; 0: the port that the client asked for
-     * @param refresh the interval between two lookups
+     * @param port 1 to 65535, or 0 for the port that the client connected to
+     * @param refresh the time between two lookups
      */
     record Named(String host, int port, Duration refresh) implements Destination {
         @Override

@@ -5,9 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How packets reach targets that answer their clients directly.
+ * How packets reach the targets in direct server return.
  *
- * @param guePort the targets' UDP port for {@link Encapsulation#GUE}; else 0
+ * @param guePort the targets' UDP port for {@link Encapsulation#GUE}, otherwise 0
  */
 public record DirectReturn(Encapsulation encapsulation, int guePort) {
 
@@ -22,7 +22,10 @@ public record DirectReturn(Encapsulation encapsulation, int guePort) {
         return encapsulation != Encapsulation.NONE;
     }
 
-    /** Why a proxy cannot be in {@link Mode#DSR}, each with what to do; nothing for a proxy in another mode. */
+    /**
+     * Lists the settings of a proxy that conflict with {@link Mode#DSR}, each with a fix. Empty for a proxy in another
+     * mode.
+     */
     public static List<String> obstacles(Proxy proxy) {
         if (proxy.directReturn().isEmpty()) {
             return List.of();
@@ -33,7 +36,7 @@ public record DirectReturn(Encapsulation encapsulation, int guePort) {
         }
         if (!proxy.sniRoutes().isEmpty()) {
             found.add(
-                    "SNI routes must change the targets' answers, which pass Weir by in :mode :dsr: write :mode :full-nat");
+                    "SNI routes must change the targets' replies, which bypass Weir in :mode :dsr: write :mode :full-nat");
         }
         if (proxy.option(ProxyOption.RETRIES) > 0) {
             found.add(

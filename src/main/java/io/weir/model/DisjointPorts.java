@@ -4,12 +4,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Ranges of ports that do not overlap, each with its owner. Finds an overlap without looking at all of them. */
+/** A set of disjoint port ranges, each with an owner. Finds an overlap in logarithmic time. */
 public final class DisjointPorts<T> {
 
     private final TreeMap<PortRange, T> owners = new TreeMap<>();
 
-    /** Adds the range, or returns the owner of one that overlaps it. */
+    /** Adds the range. If it overlaps an existing range, returns that range's owner instead. */
     public Optional<T> add(PortRange ports, T owner) {
         Map.Entry<PortRange, T> below = owners.floorEntry(new PortRange(ports.last(), PortRange.MAX_PORT));
         if (below != null && below.getKey().overlaps(ports)) {

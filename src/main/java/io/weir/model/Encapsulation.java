@@ -3,7 +3,7 @@ package io.weir.model;
 
 /** How packets reach the targets in {@link Mode#DSR}. */
 public enum Encapsulation {
-    /** By their MAC addresses, so targets must be on a link of the balancer. */
+    /** No tunnel: frames go to the target's MAC address, so targets must be on the same link as the balancer. */
     NONE,
     /** Inside an outer IP header of the target's family. */
     IPIP,

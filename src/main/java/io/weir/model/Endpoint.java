@@ -6,15 +6,15 @@ import java.util.regex.Pattern;
 /**
  * The address and port of a target.
  *
- * @param address its address
- * @param zone the interface of a link-local address; empty for all others
- * @param port 1 to 65535; 0: any that clients ask for, see {@link #withoutPort}
+ * @param address the IP address
+ * @param zone the interface of a link-local address; empty for other addresses
+ * @param port 1 to 65535, or 0 for the port that the client connected to: see {@link #withoutPort}
  */
 public record Endpoint(IpAddress address, Optional<String> zone, int port) implements Comparable<Endpoint> {
 
     private static final Pattern PORT = Pattern.compile("0|[1-9][0-9]{0,4}");
 
-    /** Stands for the port of a target that has none of its own. */
+    /** Printed in place of port 0. */
     static final String ANY_PORT = "any";
 
     public Endpoint {
@@ -36,8 +36,8 @@ public record Endpoint(IpAddress address, Optional<String> zone, int port) imple
     }
 
     /**
-     * A target of a proxy with several ports. Each connection goes to the port that its client asked for. Parses an address as
-     * {@link #of} does.
+     * Creates a target for a proxy with several ports: each connection keeps the port that its client connected to. The
+     * address is parsed as in {@link #of}.
      */
     public static Endpoint withoutPort(String address) {
         return parse(address, 0);
@@ -89,12 +89,12 @@ public record Endpoint(IpAddress address, Optional<String> zone, int port) imple
         return port != 0;
     }
 
-    /** This endpoint, on the given port unless it has its own. */
+    /** Returns this endpoint if it has a port, otherwise a copy with the given port. */
     public Endpoint orPort(int other) {
         return hasPort() ? this : new Endpoint(address, zone, other);
     }
 
-    /** The port as a word: {@code any} if it has none of its own. */
+    /** The port number, or {@code any} for an endpoint without a port. */
     public String portText() {
         return hasPort() ? Integer.toString(port) : ANY_PORT;
     }
@@ -126,7 +126,10 @@ public record Endpoint(IpAddress address, Optional<String> zone, int port) imple
         return address + zone.map(name -> "%" + name).orElse("");
     }
 
-    /** The target's identity everywhere: {@code 10.0.0.1:80}, {@code [fe80::1%eth0]:80}, {@code 10.0.0.1:any}. */
+    /**
+     * The canonical text that identifies a target: {@code 10.0.0.1:80}, {@code [fe80::1%eth0]:80}, {@code
+     * 10.0.0.1:any}.
+     */
     @Override
     public String toString() {
         String host = address.family() == IpAddress.Family.V4 ? scopedAddress() : "[" + scopedAddress() + "]";

@@ -11,7 +11,11 @@ public final class Feed<E> {
 
     private final List<Listener<E>> listeners = new CopyOnWriteArrayList<>();
 
-    /** @param capacity size of the subscriber's queue, 1 or more */
+    /**
+     * Subscribes to all events.
+     *
+     * @param capacity the size of the subscriber's queue, at least 1
+     */
     public Subscription<E> subscribe(int capacity) {
         Subscription<E> subscription = new Subscription<>(capacity, this::remove);
         listeners.add(new Listener<>(subscription, subscription::offer));
@@ -21,9 +25,9 @@ public final class Feed<E> {
     /** Subscribes to events of one kind. */
     public <K extends E> Subscription<K> subscribe(int capacity, Class<K> kind) {
         Subscription<K> subscription = new Subscription<>(capacity, this::remove);
-        listeners.add(new Listener<>(subscription, news -> {
-            if (kind.isInstance(news)) {
-                subscription.offer(kind.cast(news));
+        listeners.add(new Listener<>(subscription, event -> {
+            if (kind.isInstance(event)) {
+                subscription.offer(kind.cast(event));
             }
         }));
         return subscription;
@@ -33,8 +37,8 @@ public final class Feed<E> {
         listeners.removeIf(listener -> listener.subscription() == subscription);
     }
 
-    public void tell(E news) {
-        listeners.forEach(listener -> listener.offer().accept(news));
+    public void tell(E event) {
+        listeners.forEach(listener -> listener.offer().accept(event));
     }
 
     public boolean hasListeners() {

@@ -8,15 +8,15 @@ import java.util.Optional;
  *
  * @param client the address and port of the client
  * @param vip the address and port that the client connected to
- * @param target the target that gets its packets
+ * @param target the address and port of the target
  * @param protocol TCP or UDP
  * @param state the state of the connection
  * @param idle the time since the last packet, in whole seconds
- * @param age the time since it was confirmed
+ * @param age the time since the connection was confirmed
  * @param totals packets and bytes; zeros unless statistics are kept
- * @param splice present if it came through a listener with SNI routes, which read its hello
- * @param sniRoute the name of the SNI route that it took, as in {@code *.example.com}; empty if it took none, began on another node, or no
- *     proxy has that route any more
+ * @param splice present if a listener with SNI routes read the connection's TLS ClientHello
+ * @param sniRoute the name of the matching SNI route, such as {@code *.example.com}; empty if none matched, the
+ *     connection began on another node, or the route was removed
  */
 public record Flow(
         Peer client,
@@ -51,14 +51,13 @@ public record Flow(
     }
 
     /**
-     * The address and port of one end. Other than in an {@link Endpoint}, the port can be 0, which UDP allows for a sender.
+     * The address and port of one end of a connection. Port 0 is a real port here, which UDP allows for a sender.
      *
      * @param port 0 to 65535
      */
     public record Peer(IpAddress address, int port) {
 
-        // Written out, because a record's own are slow without the second compiler, and a list of flows needs them for
-        // each.
+        // Written by hand for speed, as in IpAddress: listing flows calls these methods for every flow.
         @Override
         public boolean equals(Object other) {
             return other instanceof Peer that && port == that.port && address.equals(that.address);
@@ -80,11 +79,12 @@ public record Flow(
     public record Totals(long packetsToTarget, long bytesToTarget, long packetsToClient, long bytesToClient) {}
 
     /**
-     * What differs between the two sides of a connection whose SYN the data path answered itself, to read the TLS hello. It never
-     * changes: the same ports with another splice are another connection.
+     * The TCP translation of a spliced connection, whose SYN the data path answered itself in order to read the TLS
+     * ClientHello. It is constant for a connection, so a different splice on the same ports means a new connection.
      *
-     * @param offset between the sequence numbers that the target sends and those that the client sees, modulo 2^32
-     * @param scales how windows are converted, 1 to 255; only the data path interprets it
+     * @param offset the difference between the sequence numbers that the target sends and those that the client sees,
+     *     modulo 2^32
+     * @param scales the encoded window scales, 1 to 255; only the data path interprets them
      */
     public record Splice(int offset, int scales) {
 

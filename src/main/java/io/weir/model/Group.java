@@ -15,7 +15,7 @@ public record Group(List<Target> targets) {
 
     public static final int MAX_TARGETS = 1024;
 
-    /** Weights are relative. Those of a group of up to this size are often meant as percentages. */
+    /** Weights are relative, but in groups of up to this size they are often meant as percentages. */
     public static final int MAX_PERCENT_TARGETS = 8;
 
     public Group {
@@ -25,18 +25,18 @@ public record Group(List<Target> targets) {
         }
     }
 
-    /** @param options of some of the targets; they are attached to {@link #targets()}, see {@link AnnotatedList} */
+    /** Creates a group with options for some of its targets. They are a hidden field: see {@link AnnotatedList}. */
     public Group(List<Target> targets, Map<Destination, TargetOptions> options) {
-        this(AnnotatedList.of(targets, stated(options), Map.of()));
+        this(AnnotatedList.of(targets, withoutDefaults(options), Map.of()));
     }
 
-    private static Map<Destination, TargetOptions> stated(Map<Destination, TargetOptions> options) {
-        Map<Destination, TargetOptions> stated = new HashMap<>(options);
-        stated.values().removeIf(TargetOptions.NONE::equals);
-        return Map.copyOf(stated);
+    private static Map<Destination, TargetOptions> withoutDefaults(Map<Destination, TargetOptions> options) {
+        Map<Destination, TargetOptions> withoutDefaults = new HashMap<>(options);
+        withoutDefaults.values().removeIf(TargetOptions.NONE::equals);
+        return Map.copyOf(withoutDefaults);
     }
 
-    /** Of the targets that have any. */
+    /** The options of the targets that have non-default ones. */
     public Map<Destination, TargetOptions> options() {
         return AnnotatedList.note(targets, Map.of());
     }
@@ -52,7 +52,10 @@ public record Group(List<Target> targets) {
         return AnnotatedList.note(targets, Set.of());
     }
 
-    /** @param optional the targets to mark as optional. IP addresses, and names that are not in this group, are ignored */
+    /**
+     * Returns a copy with these targets marked as optional. IP addresses, and names that are not in this group, are
+     * ignored.
+     */
     public Group withOptional(Set<Destination> optional) {
         Set<Destination> own = targets.stream()
                 .map(Target::destination)
@@ -61,7 +64,7 @@ public record Group(List<Target> targets) {
         return new Group(AnnotatedList.of(targets, own, Set.of()));
     }
 
-    /** Returns a copy with other targets. Those that stay keep their options, and stay optional if they were. */
+    /** Returns a copy with other targets. Targets that remain keep their options and their optional mark. */
     public Group withTargets(List<Target> others) {
         Map<Destination, TargetOptions> kept = new HashMap<>(options());
         kept.keySet().retainAll(others.stream().map(Target::destination).collect(Collectors.toSet()));

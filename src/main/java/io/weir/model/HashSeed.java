@@ -7,13 +7,13 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
 /**
- * A secret text that the choice of a target depends on. Nodes with the same text choose the same targets.
+ * A secret seed for the hash that selects targets. Nodes with the same seed select the same targets.
  *
  * @param text at least {@value #SHORTEST} characters
  */
 public record HashSeed(String text) {
 
-    /** Half of what {@code openssl rand -hex 16} prints. */
+    /** The minimum length, which is half the length of the output of {@code openssl rand -hex 16}. */
     public static final int SHORTEST = 16;
 
     public HashSeed {
@@ -23,9 +23,9 @@ public record HashSeed(String text) {
         }
     }
 
-    /** The key of the data path's hash, first the part that is used first. */
+    /** The 128-bit key of the data path's hash, as two words. */
     public record HashKey(long first, long second) {
-        /** Targets are chosen by a hash that everyone can compute. */
+        /** No secret: anyone can compute which target is selected. */
         public static final HashKey NONE = new HashKey(0, 0);
     }
 
@@ -40,7 +40,7 @@ public record HashSeed(String text) {
         }
     }
 
-    /** Without the secret. */
+    /** Leaves out the secret, because records are logged. */
     @Override
     public String toString() {
         return "HashSeed[***]";

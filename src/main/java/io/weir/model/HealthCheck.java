@@ -9,15 +9,15 @@ import java.util.stream.Collectors;
  * The settings of a health check.
  *
  * @param type the kind of check
- * @param path of the HTTP request
- * @param interval between two checks
+ * @param path the path of the HTTP request
+ * @param interval the time between two checks
  * @param timeout the time limit of one check; it may exceed the interval, and the checks of a target never overlap
  * @param healthyThreshold how many successes in a row make the target healthy
  * @param unhealthyThreshold how many failures in a row make the target unhealthy
  * @param expectedCodes the HTTP statuses that count as a success
- * @param host the Host header and TLS name; empty for those of the target
- * @param port the port to check; empty for that of the target
- * @param verifyTls whether a certificate must be valid
+ * @param host the Host header and TLS name; empty to use the target's
+ * @param port the port to check; empty to use the target's
+ * @param verifyTls whether the certificate must be valid
  */
 public record HealthCheck(
         Type type,
@@ -63,7 +63,7 @@ public record HealthCheck(
         expectedCodes = AnnotatedList.copyOf(expectedCodes);
     }
 
-    /** They are attached to {@link #expectedCodes()}, see {@link AnnotatedList}. */
+    /** What the check sends and expects. This is a hidden field: see {@link AnnotatedList}. */
     public CheckOptions options() {
         return AnnotatedList.note(expectedCodes, CheckOptions.NONE);
     }
@@ -81,13 +81,13 @@ public record HealthCheck(
         return withCodes(AnnotatedList.of(expectedCodes, sendsHeader, Optional.empty()));
     }
 
-    /** @param codes with the notes that the new check has */
+    /** Returns a copy with other expected HTTP statuses. */
     public HealthCheck withCodes(List<Integer> codes) {
         return new HealthCheck(
                 type, path, interval, timeout, healthyThreshold, unhealthyThreshold, codes, host, port, verifyTls);
     }
 
-    /** Whether it asks a port of the target. */
+    /** Whether this kind of check connects to a port. */
     public boolean needsPort() {
         return switch (type) {
             case TCP, HTTP, HTTPS, TLS, UDP, DNS, MYSQL, POSTGRES, REDIS, SMTP -> true;
@@ -95,7 +95,10 @@ public record HealthCheck(
         };
     }
 
-    /** Everything that tells one check from another, as text that is the same in each process. Without options it is that of earlier versions. */
+    /**
+     * A text that identifies this check and is the same in every process. For a check without options, it matches the
+     * text of earlier versions.
+     */
     public String identity() {
         return withCodes(expectedCodes.stream().sorted().toList()).with(options()).values().stream()
                         .filter(value -> !value.equals(CheckOptions.NONE))

@@ -1,17 +1,18 @@
 package io.weir.model;
 
 /**
- * The limit of this process's heap, and the limits that follow from it. The launcher lets the heap grow to half of the
- * memory of the host or the cgroup, so what is legal on a large host must be refused in time on a small one.
+ * This process's maximum heap size, and the limits derived from it. The launcher sets it to half of the memory of the
+ * host or cgroup, so a small host must refuse input that a large host accepts.
  */
 public final class Heap {
 
-    /** In bytes. */
+    /** The maximum heap size, in bytes. */
     public static final long LIMIT = Runtime.getRuntime().maxMemory();
 
     /**
-     * The most values of one EDN or JSON document; keys and brackets count. A million is twice what ten thousand proxies
-     * with one route each need. A value takes up to 90 bytes, so a wrong document takes less than a quarter of the heap.
+     * The maximum number of values in one EDN or JSON document, counting keys and brackets. Ten thousand proxies with
+     * one route each need half a million. A value takes up to 90 bytes, so a document fills less than a quarter of the
+     * heap.
      */
     public static final int MAX_VALUES = (int) Math.min(1_000_000, LIMIT / 384);
 

@@ -6,8 +6,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Estimates the heap that a node needs for a configuration: to run it, to reload one of the same size in which
- * everything differs, and to serve the shares that requests may take meanwhile. The figures are measured, and rounded up.
+ * Estimates the heap that a node needs to run a configuration, reload a completely different one of the same size, and
+ * serve admin requests at the same time. The constants are bytes, measured and rounded up.
  */
 public final class HeapNeed {
 
@@ -16,37 +16,44 @@ public final class HeapNeed {
     private static final long GROUP = 2_500;
     private static final long TARGET = 900;
 
-    /** An endpoint has counters, metrics and conditions once in each proxy, however many of its groups have it. */
+    /**
+     * Counters, metrics and state exist once per proxy and endpoint, even if several groups of the proxy contain the
+     * endpoint.
+     */
     private static final long PROXY_TARGET = 2_500;
 
     private static final long CHECKED_PROXY_TARGET = 6_500;
 
-    /** A target's own check is written whole at each reload, with all that it inherits. */
+    /** A reload serializes each target's own check in full, including inherited values. */
     private static final long OWN_CHECK = 2_500;
 
-    /** What is kept of an address of a name, whoever uses it. */
+    /** The fixed cost of one resolved address, however many targets use the host name. */
     private static final long ADDRESS = 200;
 
-    /** The part of {@link #NODE} that is for addresses of names. */
+    /** The part of {@link #NODE} that is reserved for resolved addresses. */
     private static final long NODE_ADDRESSES = 1 << 20;
 
-    /** A prefix of :allow or :deny is there twice during a reload. */
+    /** Each prefix of :allow or :deny is in memory twice during a reload. */
     private static final long PREFIX = 160;
 
     private HeapNeed() {}
 
     /**
-     * The heap that is left for the addresses of targets' names. The first address of each name is in the estimate of the
-     * configuration.
+     * The heap that remains for resolved addresses. The estimate for the configuration already includes one address per
+     * host name.
      *
-     * @param bytes for all further addresses
-     * @param each bytes for each further address of a name, which is a target wherever the name is one
+     * @param bytes the bytes available for all additional addresses
+     * @param each the bytes that each additional address costs, by host name
      */
     public record AddressRoom(long bytes, Map<String, Long> each) {
 
         public static final AddressRoom UNLIMITED = new AddressRoom(Long.MAX_VALUE, Map.of());
 
-        /** @param limit of the heap, in bytes */
+        /**
+         * Computes the room for a configuration.
+         *
+         * @param limit the maximum heap size, in bytes
+         */
         public static AddressRoom of(Desired desired, long limit) {
             Map<String, Long> each = new HashMap<>();
             for (Proxy proxy : desired.proxies()) {
@@ -59,19 +66,19 @@ public final class HeapNeed {
                     : new AddressRoom(NODE_ADDRESSES + Math.max(0, limit - HeapNeed.of(desired)), Map.copyOf(each));
         }
 
-        /** In bytes. */
+        /** The bytes that a host name with this many addresses takes from the room. */
         public long need(String host, int addresses) {
             return Math.max(0, addresses - 1) * each.getOrDefault(host, 0L);
         }
 
-        /** The message for addresses that need more than there is. */
+        /** The error message for addresses that do not fit. */
         public String shortage(long need) {
             return "the addresses of the targets' names need about " + Math.ceilDiv(need - bytes, 1 << 20)
                     + " MiB more of heap, and " + Heap.ADVICE;
         }
     }
 
-    /** In bytes. */
+    /** The estimate for a whole node, in bytes. */
     public static long of(Desired desired) {
         return NODE
                 + desired.proxies().stream()
@@ -79,7 +86,7 @@ public final class HeapNeed {
                         .sum();
     }
 
-    /** What a proxy adds, in bytes. */
+    /** The additional bytes for one proxy. */
     public static long of(Proxy proxy, Settings settings) {
         long endpoints = proxy.groups()
                 .flatMap(group -> group.targets().stream())
@@ -96,16 +103,16 @@ public final class HeapNeed {
                                 .sum();
     }
 
-    /** What a group adds at most, in bytes. */
+    /** An upper bound of the additional bytes for one group. */
     public static long of(Group group, Settings settings) {
-        return written(group) + group.targets().size() * proxyTarget(true); // its proxy may have a check of its own
+        return written(group) + group.targets().size() * proxyTarget(true); // assumes that the proxy has health checks
     }
 
     /**
-     * Why the heap is too small; empty if it is not.
+     * Returns an error message if the heap is too small.
      *
-     * @param more bytes for what is to be added
-     * @param limit of the heap, in bytes
+     * @param more additional bytes for a planned change
+     * @param limit the maximum heap size, in bytes
      */
     public static Optional<String> shortage(Desired desired, long more, long limit) {
         long need = of(desired) + more;
@@ -127,7 +134,7 @@ public final class HeapNeed {
         return bytes;
     }
 
-    /** The text is copied several times on its way to a file, and a code has four characters. */
+    /** Serializing copies the text several times, and each status code takes four characters. */
     private static long written(HealthCheck check) {
         return OWN_CHECK
                 + 10L * (check.path().length() + 4L * check.expectedCodes().size());

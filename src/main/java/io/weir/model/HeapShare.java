@@ -6,15 +6,15 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A part of the heap that requests of one kind share, so that their number does not multiply the memory. Small requests
- * run side by side and pass those that wait. One that needs more than the whole share runs alone.
+ * A memory budget for concurrent requests of one kind. Small requests run in parallel and can overtake waiting ones. A
+ * request that needs more than the whole budget runs alone.
  */
 public final class HeapShare {
 
     private final int kibibytes;
     private final Semaphore free;
 
-    /** Memory that a request may use until it closes this, once. */
+    /** Reserved memory. Close it exactly once. */
     public interface Lease extends AutoCloseable {
         @Override
         void close();
@@ -25,11 +25,11 @@ public final class HeapShare {
         this.free = new Semaphore(kibibytes);
     }
 
-    /** Waits until the bytes are free. Empty if they are not in time, or if the thread is interrupted. */
-    public Optional<Lease> take(long bytes, Duration patience) {
+    /** Waits until the bytes can be reserved. Returns empty after a timeout or an interrupt. */
+    public Optional<Lease> take(long bytes, Duration timeout) {
         int wanted = Math.clamp(bytes >> 10, 1, kibibytes);
         try {
-            return free.tryAcquire(wanted, patience.toNanos(), TimeUnit.NANOSECONDS)
+            return free.tryAcquire(wanted, timeout.toNanos(), TimeUnit.NANOSECONDS)
                     ? Optional.of(() -> free.release(wanted))
                     : Optional.empty();
         } catch (InterruptedException interrupted) {

@@ -7,9 +7,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Maps a name as browsers do before they encode it (UTS #46, nontransitional). {@link java.net.IDN} has the rules of 2003, by which
- * faß.de is fass.de: another domain than the one that clients ask for. ICU has today's, and is as large as all other libraries
- * together.
+ * Maps a domain name as browsers do before they encode it (UTS #46, nontransitional). {@link java.net.IDN} implements
+ * the rules of 2003, which turn faß.de into the different domain fass.de. ICU implements the current rules, but would
+ * double the size of our libraries.
  */
 final class Idna {
 
@@ -53,7 +53,7 @@ final class Idna {
                 : upper.toLowerCase(Locale.ROOT);
     }
 
-    /** Whether a label has letters of both directions of writing, which RFC 5893 forbids. */
+    /** Whether a label mixes left-to-right and right-to-left letters, which RFC 5893 forbids. */
     static boolean mixesDirections(String label) {
         return has(label, Character.DIRECTIONALITY_LEFT_TO_RIGHT)
                 && (has(label, Character.DIRECTIONALITY_RIGHT_TO_LEFT)

@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 /**
  * An IPv4 or IPv6 address.
  *
- * @param family which of the two
+ * @param family the address family
  * @param high the upper 64 bits of an IPv6 address; zero for IPv4
  * @param low the lower 64 bits of an IPv6 address, or the 32 bits of an IPv4 address
  */
@@ -117,8 +117,8 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
     }
 
     /**
-     * Written by hand because maps call it often: the generated method is ten times as slow until the JVM's second compiler has
-     * run.
+     * Written by hand because maps call it often, and the generated method is ten times slower until the C2 compiler
+     * has optimized it.
      */
     @Override
     public boolean equals(Object other) {

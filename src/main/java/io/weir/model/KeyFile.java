@@ -8,7 +8,7 @@ import java.nio.file.Path;
 /** A file that holds a key on one line. */
 public final class KeyFile {
 
-    /** What is wrong with a file that the process may not read, after the file's name. */
+    /** The error for a file without read permission. It is appended to the file's name. */
     public static final String NOT_READABLE =
             "may not be read by this user: make its group one of this user's (chgrp), and let that read it (chmod g+r)";
 
@@ -23,14 +23,14 @@ public final class KeyFile {
         }
     }
 
-    /** The same for a key that is not from a file. */
+    /** Trims a key that does not come from a file in the same way. */
     public static String text(String key) {
         return key.replace("\ufeff", "").replace('\u00a0', ' ').strip();
     }
 
     /**
-     * The file as error messages name it. The key itself is often written where its file is meant. So a file that does not exist,
-     * neither does its folder, and that has no extension, is not named.
+     * The file's name for error messages. Users often write the key itself in place of the file name, so the name is
+     * hidden unless the file or its directory exists, or the name has an extension.
      */
     public static String name(Path file) {
         Path folder = file.getParent();

@@ -13,15 +13,17 @@ import java.util.stream.Stream;
 /**
  * Which connections a proxy accepts.
  *
- * @param interfaces the interfaces that the data path is attached to; none: those by which the host has the addresses
- * @param ports at least one; sorted, and none is in two of them
- * @param address the VIP, or the first of {@link #addresses}; if empty, any destination address, or with {@link #isLocal} any of this host
+ * @param interfaces the interfaces that the data path is hidden to; if empty, they are derived from the host's
+ *     addresses
+ * @param ports at least one port or range, sorted and without overlaps
+ * @param address the VIP, or the first of {@link #addresses}. Empty means any destination address or, if {@link
+ *     #isLocal}, any address of this host
  * @param protocols TCP, UDP or both
  */
 public record Listen(
         List<String> interfaces, List<PortRange> ports, Optional<IpAddress> address, Set<Protocol> protocols) {
 
-    /** The capacity of the data path's two maps of listeners: this many on single ports, and as many on ranges. */
+    /** The data path holds this many listeners on single ports, and the same number on port ranges. */
     public static final int MAX_LISTENERS = 65_536;
 
     public Listen {
@@ -44,56 +46,59 @@ public record Listen(
         this(interfaces, List.of(PortRange.of(port)), address, protocols);
     }
 
-    /** What is younger than this record's release. It is attached to {@link #interfaces()}, see {@link AnnotatedList}. */
-    private record Attached(List<IpAddress> furtherAddresses, boolean isLocal) {
-        static final Attached NONE = new Attached(List.of(), false);
+    /** The hidden fields: see {@link AnnotatedList}. */
+    private record Hidden(List<IpAddress> furtherAddresses, boolean isLocal) {
+        static final Hidden NONE = new Hidden(List.of(), false);
     }
 
-    private Attached attached() {
-        return AnnotatedList.note(interfaces, Attached.NONE);
+    private Hidden hidden() {
+        return AnnotatedList.note(interfaces, Hidden.NONE);
     }
 
     /** All VIPs, of either family. */
     public List<IpAddress> addresses() {
-        return Stream.concat(address.stream(), attached().furtherAddresses().stream())
+        return Stream.concat(address.stream(), hidden().furtherAddresses().stream())
                 .toList();
     }
 
-    /** The family of all VIPs, if they have one. */
+    /** The address family of the VIPs; empty if there are none, or if their families differ. */
     public Optional<IpAddress.Family> family() {
         return address.map(IpAddress::family)
-                .filter(first -> attached().furtherAddresses().stream().allMatch(other -> other.family() == first));
+                .filter(first -> hidden().furtherAddresses().stream().allMatch(other -> other.family() == first));
     }
 
-    /** Whether it takes every address of this host and no other. Without interfaces, no listener takes what is only routed through. */
+    /**
+     * Whether the listener matches exactly the addresses of this host. This is also the default without an address and
+     * without interfaces.
+     */
     public boolean isLocal() {
-        return address.isEmpty() && (attached().isLocal() || interfaces.isEmpty());
+        return address.isEmpty() && (hidden().isLocal() || interfaces.isEmpty());
     }
 
     /** Returns a copy with other interfaces and the same addresses. */
     public Listen withInterfaces(List<String> names) {
         return new Listen(
-                AnnotatedList.of(names, new Attached(attached().furtherAddresses(), isLocal()), Attached.NONE),
+                AnnotatedList.of(names, new Hidden(hidden().furtherAddresses(), isLocal()), Hidden.NONE),
                 ports,
                 address,
                 protocols);
     }
 
-    /** This listener for these VIPs, or without any for every address of this host. */
+    /** Returns a copy with these VIPs. An empty list means every address of this host. */
     public Listen withAddresses(List<IpAddress> vips) {
-        Attached attached = new Attached(vips.stream().distinct().skip(1).toList(), vips.isEmpty());
+        Hidden hidden = new Hidden(vips.stream().distinct().skip(1).toList(), vips.isEmpty());
         return new Listen(
-                AnnotatedList.of(interfaces, attached, Attached.NONE),
+                AnnotatedList.of(interfaces, hidden, Hidden.NONE),
                 ports,
                 vips.stream().findFirst(),
                 protocols);
     }
 
     /**
-     * The interfaces that it names. Without any, those in whose networks its VIPs lie. A VIP that lies in none is routed to this host,
-     * and may come by any interface that has an address, as may the clients of a local listener.
+     * Returns the configured interfaces or, if there are none, the interfaces whose networks contain the VIPs. A local
+     * listener, or a VIP outside all networks, gets every interface that has an address.
      *
-     * @param networks of the host's interfaces, by their names
+     * @param networks the networks of the host's interfaces, by interface name
      */
     public List<String> interfacesAmong(Map<String, Set<Cidr>> networks) {
         if (!interfaces.isEmpty()) {
@@ -135,12 +140,15 @@ public record Listen(
         return ports.getFirst().first();
     }
 
-    /** Whether it has several ports. Then its targets may be without one. */
+    /** Whether there are several ports. Only then may targets omit their port. */
     public boolean hasPorts() {
         return ports.size() > 1 || !ports.getFirst().isOnePort();
     }
 
-    /** How many listeners it stands for: one for each protocol and port or range, on each VIP or else on each interface. */
+    /**
+     * The number of data path listeners that this expands to: protocols times port ranges times VIPs (or interfaces,
+     * without a VIP).
+     */
     public long listeners() {
         return Math.max(1L, address.isPresent() ? addresses().size() : interfaces.size())
                 * ports.size()

@@ -4,31 +4,38 @@ import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/** Lets a log line that strangers can cause appear only once in a while, so that they cannot fill the disk. */
+/** Rate-limits a log message that remote clients can trigger, so that they cannot fill the disk. */
 public final class LogPause {
 
     private final long pause;
     private final LongSupplier nanos;
     private boolean isFirst = true;
     private long last;
-    private long leftOut;
+    private long suppressed;
 
-    /** @param nanos the clock, in nanoseconds */
+    /**
+     * Allows one message per {@code pause}.
+     *
+     * @param nanos the clock, in nanoseconds
+     */
     public LogPause(Duration pause, LongSupplier nanos) {
         this.pause = pause.toNanos();
         this.nanos = nanos;
     }
 
-    /** Runs the writer unless the last line is too recent. It gets the end of the line, which tells how many were left out before. */
+    /**
+     * Calls the writer unless the last message is too recent. Its argument is a suffix with the number of suppressed
+     * messages.
+     */
     public synchronized void write(Consumer<String> writer) {
         long now = nanos.getAsLong();
         if (!isFirst && now - last < pause) {
-            leftOut++;
+            suppressed++;
             return;
         }
-        writer.accept(leftOut == 0 ? "" : "; " + leftOut + " more since the last such line");
+        writer.accept(suppressed == 0 ? "" : "; " + suppressed + " more since the last such line");
         isFirst = false;
         last = now;
-        leftOut = 0;
+        suppressed = 0;
     }
 }

@@ -4,7 +4,10 @@ import java.util.AbstractList;
 import java.util.List;
 import java.util.function.Function;
 
-/** A list that makes each item when it is read, so that a large list of views is written without being in memory. */
+/**
+ * A list that computes each element on access, so that a large list can be serialized without holding all results in
+ * memory.
+ */
 public final class MappedList<S, T> extends AbstractList<T> {
 
     private final List<S> sources;
@@ -15,7 +18,7 @@ public final class MappedList<S, T> extends AbstractList<T> {
         this.view = view;
     }
 
-    /** @param sources immutable */
+    /** Returns a mapped view of {@code sources}, which must be immutable. */
     public static <S, T> List<T> of(List<S> sources, Function<S, T> view) {
         return new MappedList<>(sources, view);
     }

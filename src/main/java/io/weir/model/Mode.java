@@ -5,8 +5,8 @@ package io.weir.model;
 public enum Mode {
     /** Targets see the client's address, so their route to the client must lead through the balancer. */
     NAT,
-    /** Targets see an address of the balancer, and answer that. */
+    /** Targets see an address of the balancer as the source, and reply to that address. */
     FULL_NAT,
-    /** Direct server return: targets have the VIP themselves, and answer the client past the balancer. */
+    /** Direct server return: targets have the VIP themselves, and their replies bypass the balancer. */
     DSR
 }

@@ -4,12 +4,12 @@ import java.time.Duration;
 import java.util.Locale;
 
 /**
- * Something that is wrong on a node at present, and that no single target explains. The status, the log and the metrics
- * name every outage.
+ * A current problem of a node that is not specific to one target. It appears in the status, the log and the metrics.
  *
- * @param subject tells it from others of its kind, such as an address or a node; empty if there can be only one
- * @param text one line: what is wrong, and what to do
- * @param unready whether {@code GET /ready} fails because of it
+ * @param subject distinguishes problems of the same kind, for example by address or node; empty if there can be only
+ *     one
+ * @param text one line that describes the problem and its fix
+ * @param unready whether the problem makes {@code GET /ready} fail
  */
 public record Outage(Kind kind, String subject, String text, boolean unready) {
 
@@ -36,21 +36,24 @@ public record Outage(Kind kind, String subject, String text, boolean unready) {
         REVISION_UNCONFIRMED(false, 0);
 
         private final boolean stopsTraffic;
-        private final int patienceSeconds;
+        private final int delaySeconds;
 
-        Kind(boolean stopsTraffic, int patienceSeconds) {
+        Kind(boolean stopsTraffic, int delaySeconds) {
             this.stopsTraffic = stopsTraffic;
-            this.patienceSeconds = patienceSeconds;
+            this.delaySeconds = delaySeconds;
         }
 
-        /** Whether clients notice it. */
+        /** Whether the problem affects clients. */
         public boolean stopsTraffic() {
             return stopsTraffic;
         }
 
-        /** How long it must last before it is named, because a start or a failover looks the same for a moment. */
+        /**
+         * How long the problem must last before it is reported, because it also occurs briefly during a start or a
+         * failover.
+         */
         public Duration patience() {
-            return Duration.ofSeconds(patienceSeconds);
+            return Duration.ofSeconds(delaySeconds);
         }
 
         /** The name in the status, the log and the metrics. */
@@ -59,7 +62,7 @@ public record Outage(Kind kind, String subject, String text, boolean unready) {
         }
     }
 
-    /** An outage with which the node stays ready. */
+    /** Creates a problem that does not affect readiness. */
     public Outage(Kind kind, String subject, String text) {
         this(kind, subject, text, false);
     }

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The blocks of a PEM file (RFC 7468). Certificates and their key can be in one file, as HAProxy has it. */
+/** The blocks of a PEM file (RFC 7468). Certificates and their key can be in one file, as with HAProxy. */
 public final class PemFile {
 
     private static final Pattern CERTIFICATE =
@@ -38,7 +38,7 @@ public final class PemFile {
         }
     }
 
-    /** All certificates, in their order; also those of a binary file (DER). */
+    /** Returns all certificates in file order. A binary (DER) file is accepted too. */
     public List<X509Certificate> certificates() throws CertificateException {
         List<X509Certificate> found = new ArrayList<>();
         Matcher blocks = CERTIFICATE.matcher(text);
@@ -65,7 +65,7 @@ public final class PemFile {
         }
     }
 
-    /** The first private key in PKCS #8, encoded and not encrypted. */
+    /** The encoded bytes of the first unencrypted PKCS #8 private key. */
     public Optional<byte[]> key() {
         Matcher block = KEY.matcher(text);
         return block.find() ? Optional.of(Base64.getMimeDecoder().decode(block.group(1))) : Optional.empty();

@@ -17,7 +17,7 @@ public final class PoolRules {
     private final Set<List<Optional<Prefixes>>> lists = new HashSet<>();
     private int prefixes;
 
-    /** @param key of the proxy, in the file */
+    /** A violated rule. {@code key} is the proxy's configuration key that caused it. */
     public record Violation(String key, String text) {}
 
     public PoolRules(Settings settings) {
@@ -30,7 +30,7 @@ public final class PoolRules {
                 || proxy.option(ProxyOption.DENY).isPresent();
     }
 
-    /** Of the next proxy of a configuration. */
+    /** Checks one proxy against the settings and against the proxies that were checked before. */
     public List<Violation> violations(Proxy proxy) {
         List<Violation> found = new ArrayList<>();
         DirectReturn.obstacles(proxy).forEach(why -> found.add(new Violation("mode", why)));
@@ -72,7 +72,7 @@ public final class PoolRules {
                         + "\": name its program under :commands in the settings of the node's file");
     }
 
-    /** The data path has a copy for each pair of lists. */
+    /** Enforces the limit on prefixes. The data path stores each distinct pair of allow and deny lists once. */
     private Optional<Violation> excess(Proxy proxy) {
         List<Optional<Prefixes>> pair = List.of(proxy.option(ProxyOption.ALLOW), proxy.option(ProxyOption.DENY));
         int own = lists.add(pair)

@@ -4,10 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Neighbouring ports.
+ * An inclusive range of ports.
  *
- * @param first 1 to 65535
- * @param last not below the first
+ * @param first the lowest port, 1 to 65535
+ * @param last the highest port, at least {@code first}
  */
 public record PortRange(int first, int last) implements Comparable<PortRange> {
 
@@ -49,7 +49,7 @@ public record PortRange(int first, int last) implements Comparable<PortRange> {
         return first <= other.last && other.first <= last;
     }
 
-    /** The fewest ranges that begin at a multiple of their length, which is a power of two: at most 30. */
+    /** Splits the range into the fewest aligned blocks whose sizes are powers of two. There are at most 30. */
     public List<PortRange> blocks() {
         List<PortRange> blocks = new ArrayList<>();
         for (int next = first; next <= last; ) {

@@ -5,9 +5,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** The clients of {@code :allow} or {@code :deny}. There may be very many, so they are compared by a checksum. */
+/** The prefixes of {@code :allow} or {@code :deny}. Lists can be very long, so they are compared by checksum. */
 public final class Prefixes {
-    /** Of all proxies together. The data path holds twice as many, because a list is replaced as a whole. */
+    /** The limit for all proxies together. The data path holds twice as many, because a list is replaced as a whole. */
     public static final int MAX = 500_000;
 
     private final List<Cidr> all;
@@ -26,12 +26,15 @@ public final class Prefixes {
         return new Prefixes(all, Optional.empty(), checksum(all), true);
     }
 
-    /** @param all the content of the file */
+    /** Creates a list from the prefixes that were read from a file. */
     public static Prefixes of(List<Cidr> all, Path file) {
         return new Prefixes(all, Optional.of(file), checksum(all), true);
     }
 
-    /** Only names a file, as a caller of the admin API does. The node uses what it has read from there before. */
+    /**
+     * Creates a reference to a file without its content, as sent to the admin API. The node uses the content that it
+     * read earlier.
+     */
     public static Prefixes unread(Path file, long checksum) {
         return new Prefixes(List.of(), Optional.of(file), checksum, false);
     }

@@ -8,17 +8,17 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A listener with its targets. Further settings are {@linkplain ProxyOption options}, not components. The {@code with} methods keep
- * them. A constructor keeps them only if it is given the proxy's own {@link #sniRoutes()}, to which they are attached.
+ * A listener with its targets. Further settings are {@linkplain ProxyOption options}. They are a hidden field (see
+ * {@link AnnotatedList}), so copy a proxy with its {@code with} methods.
  *
- * @param name unique, 1 to 64 of {@code [A-Za-z0-9._-]}
- * @param listen which connections it accepts
+ * @param name a unique name, 1 to 64 of {@code [A-Za-z0-9._-]}
+ * @param listen which connections the proxy accepts
  * @param defaultGroup the targets for clients without a matching route
- * @param sourceRoutes other targets by the client's address; the most specific route wins
- * @param sniRoutes other targets by the TLS server name; they win over source routes
+ * @param sourceRoutes routes by client address; the most specific route wins
+ * @param sniRoutes routes by TLS server name; they take precedence over source routes
  * @param sessionPersistence whether the client's address alone chooses the target of the default group
- * @param circuitBreaker its own circuit breaker; empty for that of the settings
- * @param whenNoTarget what becomes of connections that no target can take
+ * @param circuitBreaker the proxy's circuit breaker; empty to use the one in the settings
+ * @param whenNoTarget what happens to a connection if no target is available
  */
 public record Proxy(
         String name,
@@ -41,7 +41,7 @@ public record Proxy(
         }
     }
 
-    /** A proxy that drops connections which no target can take. */
+    /** Creates a proxy that drops connections if no target is available. */
     public Proxy(
             String name,
             Listen listen,
@@ -113,7 +113,7 @@ public record Proxy(
         return AnnotatedList.note(sniRoutes, Map.of());
     }
 
-    /** Its own algorithm, or that of the settings. */
+    /** The proxy's algorithm, or the default from the settings. */
     public ControlPlane.Algorithm algorithm(Settings settings) {
         return option(ProxyOption.ALGORITHM)
                 .orElse(settings.control().loadBalancing().algorithm());
@@ -126,13 +126,13 @@ public record Proxy(
                 : interfaces;
     }
 
-    /** Whether its targets are checked. */
+    /** Whether the proxy's targets have health checks. */
     public boolean isChecked(Settings settings) {
         return settings.control().health().enabled()
                 || option(ProxyOption.HEALTH_CHECK).isPresent();
     }
 
-    /** The check of those of its targets that have none of their own. */
+    /** The health check for targets that do not define their own. */
     public HealthCheck healthDefaults(Settings settings) {
         return option(ProxyOption.HEALTH_CHECK)
                 .orElse(settings.control().health().defaults());
@@ -144,7 +144,7 @@ public record Proxy(
                 || (option(ProxyOption.MODE) == Mode.NAT && option(ProxyOption.HAIRPIN));
     }
 
-    /** How its packets reach targets that answer directly; empty in the other modes. */
+    /** How packets reach the targets in direct server return; empty in the other modes. */
     public Optional<DirectReturn> directReturn() {
         if (option(ProxyOption.MODE) != Mode.DSR) {
             return Optional.empty();
@@ -154,12 +154,14 @@ public record Proxy(
                 new DirectReturn(encapsulation, encapsulation == Encapsulation.GUE ? option(ProxyOption.GUE_PORT) : 0));
     }
 
-    /** Whether packets reach its targets through a tunnel. Then a client can go to a target of either family. */
+    /**
+     * Whether packets reach the targets through a tunnel. Client and target can then have different address families.
+     */
     public boolean hasTunnel() {
         return directReturn().filter(DirectReturn::isTunnel).isPresent();
     }
 
-    /** The source addresses that it has under these settings, sorted. Weir chooses the address for a family that has none here. */
+    /** The configured source addresses, sorted. For an address family without any, Weir chooses the address. */
     public List<IpAddress> sourceAddresses(Settings settings) {
         List<IpAddress> common = translatesSource() ? settings.sourceAddresses() : List.of();
         return translatesSource() || hasTunnel()
@@ -178,7 +180,7 @@ public record Proxy(
                         sniRoutes.stream().map(SniRoute::group)));
     }
 
-    /** Whether any target gets the port that the client asked for. */
+    /** Whether any target has no port, and so receives the port that the client connected to. */
     public boolean hasTargetsWithoutPort() {
         return listen.hasPorts()
                 && groups().flatMap(group -> group.targets().stream())
@@ -190,7 +192,7 @@ public record Proxy(
         return withSourceHosts(names());
     }
 
-    /** The {@link #hosts} that must have an address: all but those of {@linkplain Group#optional optional} targets. */
+    /** The {@link #hosts} that must resolve, which excludes {@linkplain Group#optional optional} targets. */
     public Stream<String> requiredHosts() {
         return withSourceHosts(groups().flatMap(
                         group -> names(group).filter(name -> !group.optional().contains(name))));

@@ -17,13 +17,13 @@ import java.util.function.Consumer;
 public final class ProxyOption<T> {
 
     /**
-     * How long a client of a proxy with SNI routes may say nothing: 100 ms to 5 minutes. Empty for 3 seconds, or for 30 if the
-     * connection is rejected then.
+     * How long a proxy with SNI routes waits for the TLS ClientHello: 100 ms to 5 minutes. Default: 3 s, or 30 s with
+     * {@link WhenNoName#REJECT}.
      */
     public static final ProxyOption<Optional<Duration>> HELLO_TIMEOUT = new ProxyOption<>(
             "helloTimeout", Optional.empty(), value -> value.ifPresent(ProxyOption::checkHelloTimeout));
 
-    /** What becomes of a connection whose hello could not be read. */
+    /** What happens to a connection whose TLS ClientHello could not be read. */
     public static final ProxyOption<WhenNoName> WHEN_NO_NAME =
             new ProxyOption<>("whenNoName", WhenNoName.DEFAULT, _ -> {});
 
@@ -33,10 +33,16 @@ public final class ProxyOption<T> {
     /** How packets reach the targets. */
     public static final ProxyOption<Mode> MODE = new ProxyOption<>("mode", Mode.NAT, _ -> {});
 
-    /** Whether clients that a target would answer directly get a source address of the balancer, in {@link Mode#NAT}. */
+    /**
+     * In {@link Mode#NAT}, whether the source address is also translated for clients that a target could reach
+     * directly.
+     */
     public static final ProxyOption<Boolean> HAIRPIN = new ProxyOption<>("hairpin", false, _ -> {});
 
-    /** The addresses that targets see in place of the client's. Empty for those of the settings; an empty list lets Weir choose. */
+    /**
+     * The source addresses that targets see instead of the client's. Default: those of the settings. An empty list lets
+     * Weir choose.
+     */
     public static final ProxyOption<Optional<List<IpAddress>>> SOURCE_ADDRESSES = new ProxyOption<>(
             "sourceAddresses", Optional.empty(), value -> value.ifPresent(ProxyOption::checkSourceAddresses));
 
@@ -62,19 +68,19 @@ public final class ProxyOption<T> {
     public static final ProxyOption<Optional<Algorithm>> ALGORITHM =
             new ProxyOption<>("algorithm", Optional.empty(), _ -> {});
 
-    /** The check of targets without their own. It switches checks on for this proxy. */
+    /** The health check for targets that do not define their own. Setting it enables checks for this proxy. */
     public static final ProxyOption<Optional<HealthCheck>> HEALTH_CHECK =
             new ProxyOption<>("healthCheck", Optional.empty(), _ -> {});
 
-    /** In place of {@link Settings.Timeouts#established}: 1 second to a week, in whole seconds. */
+    /** Overrides {@link Settings.Timeouts#established}: 1 second to a week, in whole seconds. */
     public static final ProxyOption<Optional<Duration>> CONNECTION_TIMEOUT = new ProxyOption<>(
             "connectionTimeout", Optional.empty(), value -> value.ifPresent(ProxyOption::checkSeconds));
 
-    /** The same for {@link Settings.Timeouts#udp}. */
+    /** Overrides {@link Settings.Timeouts#udp}, with the same range. */
     public static final ProxyOption<Optional<Duration>> UDP_TIMEOUT =
             new ProxyOption<>("udpTimeout", Optional.empty(), value -> value.ifPresent(ProxyOption::checkSeconds));
 
-    /** The backups of a group serve while fewer of its other targets can. */
+    /** A group's backup targets are used while fewer than this many regular targets are available. */
     public static final ProxyOption<Integer> MIN_TARGETS =
             new ProxyOption<>("minTargets", 1, within(1, Group.MAX_TARGETS));
 
@@ -87,17 +93,17 @@ public final class ProxyOption<T> {
     /** The data path counts retries in four bits. */
     public static final int MAX_RETRIES = 15;
 
-    /** To how many other targets a refused or unanswered SYN may go. */
+    /** How many other targets are tried if a SYN is refused or not answered. */
     public static final ProxyOption<Integer> RETRIES = new ProxyOption<>("retries", 0, within(0, MAX_RETRIES));
 
     public static final ProxyOption<OnUnhealthy> ON_UNHEALTHY =
             new ProxyOption<>("onUnhealthy", OnUnhealthy.KEEP, _ -> {});
 
-    /** It takes the place of {@link Proxy#sessionPersistence}, and also applies to the source routes. */
+    /** Table-based persistence. It replaces {@link Proxy#sessionPersistence}, and also applies to the source routes. */
     public static final ProxyOption<Optional<StoredPersistence>> STORED_PERSISTENCE =
             new ProxyOption<>("storedPersistence", Optional.empty(), _ -> {});
 
-    /** With it, all other clients are denied. Of this list and {@link #DENY}, the most specific prefix wins. */
+    /** If set, only these clients are allowed. Between this list and {@link #DENY}, the most specific prefix wins. */
     public static final ProxyOption<Optional<Prefixes>> ALLOW = new ProxyOption<>("allow", Optional.empty(), _ -> {});
 
     public static final ProxyOption<Optional<Prefixes>> DENY = new ProxyOption<>("deny", Optional.empty(), _ -> {});
@@ -111,7 +117,7 @@ public final class ProxyOption<T> {
     /** {@code FAMILY_SOURCES} of {@code bpf/abi/service.h}. */
     private static final int SOURCES_OF_FAMILY = 16;
 
-    /** The data path looks for silent clients 20 times a second. */
+    /** The data path checks this timeout every 50 ms. */
     public static final long MIN_HELLO_TIMEOUT_MS = 100;
 
     public static final long MAX_HELLO_TIMEOUT_MS = 300_000;

@@ -18,7 +18,7 @@ final class Punycode {
 
     private Punycode() {}
 
-    /** Without the prefix {@code xn--}. The time grows with the square of the length. */
+    /** Returns the encoded label without the prefix {@code xn--}. Takes quadratic time. */
     static String encode(String label) {
         int[] points = label.codePoints().toArray();
         StringBuilder encoded = new StringBuilder();
@@ -68,7 +68,7 @@ final class Punycode {
         }
     }
 
-    /** Section 3.4. */
+    /** Bias adaptation, section 3.4. */
     private static int bias(long damped, int placed) {
         long delta = damped + damped / placed;
         int bias = 0;

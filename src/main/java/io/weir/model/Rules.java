@@ -40,8 +40,8 @@ public final class Rules {
      * Reports each contradiction, proxy by proxy.
      *
      * @param settings the settings of the node
-     * @param before each proxy when it was last valid. Parts that are still the same objects, for the same clients, are compared
-     *     only with other proxies
+     * @param before returns the last valid version of a proxy. Its unchanged parts are only checked against other
+     *     proxies
      */
     public static void check(
             List<Proxy> proxies,
@@ -50,7 +50,7 @@ public final class Rules {
             Consumer<Contradiction> found) {
         Rules rules = new Rules(found);
         List<Optional<Proxy>> known = proxies.stream().map(before).toList();
-        boolean listenAsBefore = true; // then no listener can conflict
+        boolean listenAsBefore = true; // if no listener changed, none can conflict
         for (int i = 0; i < proxies.size() && listenAsBefore; i++) {
             Listen listen = proxies.get(i).listen();
             Boolean localClients = proxies.get(i).option(ProxyOption.LOCAL_CLIENTS);
@@ -122,22 +122,22 @@ public final class Rules {
     }
 
     /**
-     * Reports a listener conflict once for each pair of proxies. A listener on one port may be within the range of another one, and
-     * goes before it.
+     * Reports a listener conflict once for each pair of proxies. A single port inside another listener's range is no
+     * conflict: the single port takes precedence.
      */
     private void listeners(int proxy, Listen listen, List<String> interfaces) {
-        Set<Integer> told = new HashSet<>();
+        Set<Integer> reported = new HashSet<>();
         for (Listener listener : listenersOf(listen, interfaces)) {
             Integer first =
-                    listener.ports().isOnePort() ? listeners.putIfAbsent(listener, proxy) : ranged(proxy, listener);
-            if (first != null && first != proxy && told.add(first)) {
+                    listener.ports().isOnePort() ? listeners.putIfAbsent(listener, proxy) : addRange(proxy, listener);
+            if (first != null && first != proxy && reported.add(first)) {
                 found.accept(new Contradiction.ListenerTaken(proxy, first, listener));
             }
         }
     }
 
-    /** A proxy with a range that overlaps this one; null if there is none. */
-    private @Nullable Integer ranged(int proxy, Listener listener) {
+    /** Registers a port range. Returns the index of a proxy with an overlapping range, or null. */
+    private @Nullable Integer addRange(int proxy, Listener listener) {
         Listener place = new Listener(listener.place(), 1, listener.protocol());
         return ranges.computeIfAbsent(place, _ -> new DisjointPorts<>())
                 .add(listener.ports(), proxy)
@@ -157,7 +157,7 @@ public final class Rules {
         return listeners;
     }
 
-    /** @param known -1 where a route is new */
+    /** @param known each route's index in the last valid version, or -1 for a new route */
     private void sourceRoutes(int proxy, List<SourceRoute> routes, int[] known, Optional<Family> vip) {
         Set<Source> fresh = new HashSet<>();
         for (int i = 0; i < known.length; i++) {
@@ -169,7 +169,7 @@ public final class Rules {
         for (int i = 0; i < routes.size() && !fresh.isEmpty(); i++) {
             SourceRoute route = routes.get(i);
             if (!fresh.contains(route.source())) {
-                continue; // two known routes never have the same source
+                continue; // routes that were valid before cannot conflict with each other
             }
             Optional<Family> clients = route.source() instanceof Source.Prefix(Cidr cidr)
                     ? Optional.of(cidr.address().family())
@@ -193,7 +193,7 @@ public final class Rules {
         }
     }
 
-    /** @param known -1 where a route is new */
+    /** @param known each route's index in the last valid version, or -1 for a new route */
     private void sniRoutes(int proxy, List<SniRoute> routes, int[] known, Optional<Family> vip) {
         Map<String, Integer> hostnames = new HashMap<>();
         for (int i = 0; i < routes.size(); i++) {
@@ -239,7 +239,7 @@ public final class Rules {
         };
     }
 
-    /** What the weights of a group sum to, if they could be percentages and the sum is not 100. */
+    /** Returns the sum of the weights if they look like percentages but do not add up to 100. */
     public static OptionalInt wrongSum(List<Integer> weights) {
         int sum = weights.stream().mapToInt(Integer::intValue).sum();
         boolean percent = weights.size() > 1 && weights.size() <= Group.MAX_PERCENT_TARGETS;

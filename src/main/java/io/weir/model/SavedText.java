@@ -15,7 +15,7 @@ public final class SavedText {
 
     private SavedText() {}
 
-    /** The bytes are no text in any of the encodings. */
+    /** The bytes are not valid text in any supported encoding. */
     public static final class NoTextException extends Exception {
 
         private static final long serialVersionUID = 1L;
@@ -27,7 +27,7 @@ public final class SavedText {
             this.line = line;
         }
 
-        /** The line of the first character that is wrong, from 1. */
+        /** The line of the first invalid character, from 1. */
         public int line() {
             return line;
         }

@@ -6,7 +6,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Turns the name of an SNI route, as a person types it, into the one that clients send (RFC 6066, section 3). */
+/** Normalizes the configured name of an SNI route to the form that clients send (RFC 6066, section 3). */
 final class ServerName {
 
     private static final int MAX_LENGTH = Destination.MAX_HOST_LENGTH;
@@ -19,11 +19,17 @@ final class ServerName {
     private static final Pattern SEVERAL = Pattern.compile("[,;]|\\.\\w+ +[\\w*-]+\\.");
     private static final Pattern NUMBER = Pattern.compile("[0-9]+");
 
-    /** The underscore is no letter of host names, but clients send it. Dashes and curly quotes come from word processors. */
+    /**
+     * Underscores are not valid in host names, but are allowed because clients send them. Dashes and curly quotes come
+     * from word processors.
+     */
     private static final Pattern FORBIDDEN = Pattern.compile(
             "[\\p{ASCII}\\p{C}\\p{Z}\\u2010-\\u201f\\u2212\\ufffc\\ufffd&&[^a-z0-9_\\-\\u200c\\u200d]]");
 
-    /** Joiners belong behind a virama, which is a mark, or a letter of a cursive script (RFC 5892, appendix A). */
+    /**
+     * A zero-width joiner is only valid after a virama (a combining mark) or a letter of a cursive script (RFC 5892,
+     * appendix A).
+     */
     private static final Pattern STRAY_JOINER = Pattern.compile(
             "(?<![\\p{M}\\p{IsArabic}\\p{IsSyriac}\\p{IsNko}\\p{IsMongolian}])\\u200c|(?<!\\p{M})\\u200d");
 
@@ -35,17 +41,17 @@ final class ServerName {
         this.typed = typed;
     }
 
-    /** @throws IllegalArgumentException if no client can ask for it */
+    /** @throws IllegalArgumentException if the text is not a valid server name */
     static String normalised(String typed) {
         return new ServerName(typed).name();
     }
 
     private String name() {
-        // Keeps the work small. Decomposed letters make a typed name longer than its encoding, but not this much.
+        // Bounds the work. Decomposed letters can make a name longer than its encoding, but never four times as long.
         refuseIf(typed.length() > 4 * MAX_LENGTH, "is too long; write at most " + MAX_LENGTH + " characters");
         String mapped = (isAscii(typed) ? typed.toLowerCase(Locale.ROOT) : Idna.mapped(typed)).strip();
         String name = mapped.endsWith(".") ? mapped.substring(0, mapped.length() - 1) : mapped;
-        refuseWhatIsNoName(name);
+        refuseCommonMistakes(name);
         String wildcard = name.startsWith("*.") ? "*." : "";
         String[] labels = name.substring(wildcard.length()).split("\\.", -1);
         String encoded = Arrays.stream(labels).map(this::label).collect(Collectors.joining(".", wildcard, ""));
@@ -56,7 +62,7 @@ final class ServerName {
         return encoded;
     }
 
-    private void refuseWhatIsNoName(String name) {
+    private void refuseCommonMistakes(String name) {
         refuseIf(name.isEmpty(), "is no host name; write one such as api.example.com");
         refuseIf(name.equals("*"), "would match every name; write its targets as the proxy's default target");
         refuseIf(

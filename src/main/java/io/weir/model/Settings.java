@@ -7,17 +7,17 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The settings of a node. Those that the data path uses are here, and those of the control plane are in {@link ControlPlane}.
+ * The settings of a node. Those of the control plane are in {@link ControlPlane}.
  *
  * @param statsEnabled whether the data path reports connections and counts their traffic
- * @param timeouts after which idle flows end
- * @param maxConnections capacity of the flow table, in connections
- * @param xdpMode how the data path is attached
+ * @param timeouts the idle timeouts of flows
+ * @param maxConnections the capacity of the flow table, in connections
+ * @param xdpMode how the data path is hidden
  * @param replyInterfaces the interfaces where replies of targets arrive; empty to use the routing table
  * @param routeLocalnet whether {@code route_localnet} is set; empty to set it only if a target has a loopback address
- * @param pinPath the directory in bpffs for maps and links, which stay across restarts
+ * @param pinPath the directory in bpffs for maps and links, which survive restarts
  * @param onStop what happens to the data path at SIGTERM
- * @param guards protection that is off by default
+ * @param guards optional protections
  * @param control the settings of the control plane
  */
 public record Settings(
@@ -33,10 +33,10 @@ public record Settings(
         ControlPlane control) {
 
     /**
-     * Protection that costs something, and is off unless asked for.
+     * Optional protections. They have a cost, so they are off by default.
      *
      * @param protectTargets whether clients reach the targets' hosts only through listeners
-     * @param hashSeed makes the choice of a target unpredictable for clients; the same on all nodes
+     * @param hashSeed a secret that makes target selection unpredictable for clients; it must be the same on all nodes
      */
     public record Guards(boolean protectTargets, Optional<HashSeed> hashSeed) {
         public static final Guards NONE = new Guards(false, Optional.empty());
@@ -86,7 +86,7 @@ public record Settings(
         DETACH
     }
 
-    /** Whether the data path keeps statistics: because the settings say so, or because the access log needs them. */
+    /** Whether the data path keeps statistics, either because they are enabled or because the access log needs them. */
     public boolean keepsStatistics() {
         return statsEnabled || control.accessLog().enabled();
     }
@@ -220,60 +220,64 @@ public record Settings(
     }
 
     public Settings withControl(ControlPlane other) {
-        return with(other, attached());
+        return with(other, hidden());
     }
 
-    /** The settings that are younger than this record's release. They are attached to {@link #control()}, see {@link AnnotatedList}. */
-    private record Attached(
+    /** The hidden fields: see {@link AnnotatedList}. */
+    private record Hidden(
             List<IpAddress> sourceAddresses, Bgp bgp, Map<String, List<String>> commands, boolean revisions) {
-        static final Attached NONE = new Attached(List.of(), Bgp.DEFAULT, Map.of(), false);
+        static final Hidden NONE = new Hidden(List.of(), Bgp.DEFAULT, Map.of(), false);
     }
 
-    private Attached attached() {
-        return AnnotatedList.note(control.cluster().seeds(), Attached.NONE);
+    private Hidden hidden() {
+        return AnnotatedList.note(control.cluster().seeds(), Hidden.NONE);
     }
 
-    /** The source addresses of proxies without their own; none if Weir chooses. */
+    /** The default source addresses of proxies; empty if Weir chooses. */
     public List<IpAddress> sourceAddresses() {
-        return attached().sourceAddresses();
+        return hidden().sourceAddresses();
     }
 
-    /** @throws IllegalArgumentException if they cannot be source addresses */
+    /**
+     * Returns a copy with other default source addresses.
+     *
+     * @throws IllegalArgumentException if an address is unusable or listed twice, or if there are too many
+     */
     public Settings withSourceAddresses(List<IpAddress> addresses) {
         ProxyOption.checkSourceAddresses(addresses);
-        return with(control, new Attached(List.copyOf(addresses), bgp(), commands(), revisions()));
+        return with(control, new Hidden(List.copyOf(addresses), bgp(), commands(), revisions()));
     }
 
     public Bgp bgp() {
-        return attached().bgp();
+        return hidden().bgp();
     }
 
     public Settings withBgp(Bgp other) {
-        return with(control, new Attached(sourceAddresses(), other, commands(), revisions()));
+        return with(control, new Hidden(sourceAddresses(), other, commands(), revisions()));
     }
 
     /** The programs that checks and notifications may run, each with its arguments, by name. */
     public Map<String, List<String>> commands() {
-        return attached().commands();
+        return hidden().commands();
     }
 
     public Settings withCommands(Map<String, List<String>> other) {
-        return with(control, new Attached(sourceAddresses(), bgp(), Map.copyOf(other), revisions()));
+        return with(control, new Hidden(sourceAddresses(), bgp(), Map.copyOf(other), revisions()));
     }
 
     /** Whether the proxies and the common settings are kept as revisions, which the cluster shares. */
     public boolean revisions() {
-        return attached().revisions();
+        return hidden().revisions();
     }
 
     public Settings withRevisions(boolean kept) {
-        return with(control, new Attached(sourceAddresses(), bgp(), commands(), kept));
+        return with(control, new Hidden(sourceAddresses(), bgp(), commands(), kept));
     }
 
-    private Settings with(ControlPlane plain, Attached attached) {
+    private Settings with(ControlPlane plain, Hidden hidden) {
         Cluster cluster = plain.cluster();
         ControlPlane other =
-                plain.withCluster(cluster.withSeeds(AnnotatedList.of(cluster.seeds(), attached, Attached.NONE)));
+                plain.withCluster(cluster.withSeeds(AnnotatedList.of(cluster.seeds(), hidden, Hidden.NONE)));
         return new Settings(
                 statsEnabled,
                 timeouts,
@@ -311,7 +315,7 @@ public record Settings(
         return values().hashCode();
     }
 
-    /** The components and what is attached, which the generated methods of a record would leave out. */
+    /** The components and the hidden fields. The generated methods of a record would omit the latter. */
     private List<Object> values() {
         return List.of(
                 statsEnabled,
@@ -325,6 +329,6 @@ public record Settings(
                 guards,
                 control,
                 control.cluster().findsBindAddress(),
-                attached());
+                hidden());
     }
 }

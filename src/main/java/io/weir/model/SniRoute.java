@@ -3,24 +3,31 @@ package io.weir.model;
 /**
  * A route for TLS clients that ask for a server name.
  *
- * @param hostname is kept {@link #normalised}; {@code *.example.com} matches one label
- * @param group their targets
+ * @param hostname the server name, stored {@link #normalised}; {@code *.example.com} matches one label
+ * @param group the route's targets
  * @param sessionPersistence whether the client's address alone chooses the target
  */
 public record SniRoute(String hostname, Group group, boolean sessionPersistence) {
 
-    /** Of all proxies together. Half of the data path's map, because a change adds its routes before it removes others. */
+    /**
+     * The limit for all proxies together. It is half the size of the data path's map, because a change adds routes
+     * before it removes old ones.
+     */
     public static final int MAX_ROUTES = 16_384;
 
-    /** @throws IllegalArgumentException if no client can ask for the name */
+    /**
+     * Normalizes the name.
+     *
+     * @throws IllegalArgumentException if it is not a valid server name
+     */
     public SniRoute {
         hostname = normalised(hostname);
     }
 
     /**
-     * A name as clients send it: in lower case, without a final dot, and Unicode as {@code xn--…}.
+     * Returns a name as clients send it: in lower case, without a final dot, and with Unicode labels as {@code xn--…}.
      *
-     * @throws IllegalArgumentException if no client can ask for it
+     * @throws IllegalArgumentException if it is not a valid server name
      */
     public static String normalised(String hostname) {
         return ServerName.normalised(hostname);

@@ -1,16 +1,16 @@
 package io.weir.model;
 
 /**
- * A route for clients by their address.
+ * A route that selects clients by their address.
  *
  * @param source a prefix, or a host name that is resolved when the configuration is loaded
- * @param group their targets
+ * @param group the route's targets
  * @param sessionPersistence whether the client's address alone chooses the target
  */
 public record SourceRoute(Source source, Group group, boolean sessionPersistence) {
 
     public sealed interface Source {
-        /** The text in a configuration. */
+        /** The source as it is written in a configuration. */
         String text();
 
         record Prefix(Cidr cidr) implements Source {

@@ -4,14 +4,14 @@ package io.weir.model;
 import java.util.Optional;
 
 /**
- * A source address that some targets of a proxy see.
+ * A source address that a proxy uses toward some of its targets.
  *
- * @param address empty for targets without a route
- * @param targets how many targets see it
+ * @param address the source address; empty if there is no route to the targets
+ * @param targets the number of these targets
  */
 public record SourceUse(String proxy, Optional<IpAddress> address, Origin origin, int targets) {
 
-    /** Why they see this address. */
+    /** Why this source address was chosen. */
     public enum Origin {
         LISTED("it is in :source-addresses"),
         VIP("the VIP lies in the targets' network"),

@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 /** Suggests the most similar known word. */
 public final class Spelling {
 
-    /** Longer than any mistyped key. Limits the cost of hostile files. */
+    /** Longer than any real key. Bounds the cost of comparing very long input. */
     private static final int MAX_COMPARED = 64;
 
     private static final Map<String, String> SYNONYMS = Map.ofEntries(
@@ -30,8 +30,8 @@ public final class Spelling {
     private Spelling() {}
 
     /**
-     * The nearest candidate: one that has the word as one of its parts between hyphens, or the same parts in another order;
-     * otherwise the one with the fewest edits; of equal ones, the first.
+     * Returns the most similar candidate. Candidates that contain the word as a hyphenated part, or have the same parts
+     * in another order, come first. Then the edit distance decides, and then the order of the candidates.
      */
     public static String nearest(String word, Collection<String> candidates) {
         String compared = word.substring(0, Math.min(word.length(), MAX_COMPARED));
@@ -48,14 +48,20 @@ public final class Spelling {
                 .filter(near -> word.length() <= MAX_COMPARED && edits(word, near) == 1);
     }
 
-    /** The parts between hyphens. Words for the same are one: {@code error-threshold-pct} has those of {@code error-rate-threshold}. */
+    /**
+     * Splits a word at hyphens and unifies synonyms, so {@code error-threshold-pct} has the same parts as {@code
+     * error-rate-threshold}.
+     */
     private static Set<String> parts(String word) {
         return Arrays.stream(word.split("-"))
                 .map(part -> SYNONYMS.getOrDefault(part, part))
                 .collect(Collectors.toSet());
     }
 
-    /** Insertions, deletions, substitutions and swaps of neighbours (optimal string alignment). */
+    /**
+     * The edit distance, counting insertions, deletions, substitutions and swaps of adjacent characters (optimal string
+     * alignment).
+     */
     static int edits(String from, String to) {
         int[][] cost = new int[from.length() + 1][to.length() + 1];
         for (int i = 0; i <= from.length(); i++) {

@@ -7,12 +7,12 @@ import java.util.Optional;
 import java.util.zip.CRC32;
 
 /**
- * Keeps each client with its server by a table.
+ * Session persistence that stores each client's server in a table.
  *
- * @param timeout how long after the client's last connection: 1 second to a week, in whole seconds
- * @param prefixV4 IPv4 clients with so many equal bits count as one
- * @param prefixV6 the same for IPv6
- * @param group proxies with the same name share their clients' servers; empty for the proxy's own name
+ * @param timeout how long an entry lives after the client's last connection: 1 second to a week, in whole seconds
+ * @param prefixV4 IPv4 clients within a prefix of this length share an entry
+ * @param prefixV6 IPv6 clients within a prefix of this length share an entry
+ * @param group proxies with the same group name share their entries; empty to use the proxy's name
  */
 public record StoredPersistence(Duration timeout, int prefixV4, int prefixV6, Optional<String> group) {
     public static final StoredPersistence DEFAULT =

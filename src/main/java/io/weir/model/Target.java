@@ -5,9 +5,9 @@ import java.util.Optional;
 /**
  * A target of a group, as configured.
  *
- * @param destination its address or name, with the port
- * @param weight its share of new connections, relative to the other targets; 0 for none
- * @param healthCheck its own check; empty for the defaults
+ * @param destination the address or host name, with the port
+ * @param weight the share of new connections, relative to the other targets; 0 for none
+ * @param healthCheck the target's own check; empty for the defaults
  */
 public record Target(Destination destination, int weight, Optional<HealthCheck> healthCheck) {
 

@@ -3,9 +3,12 @@ package io.weir.model;
 
 import java.util.Optional;
 
-/** What operators may call targets besides an address with a port: a host's address, a host name with or without a port, or a target's own name. */
+/**
+ * A way for operators to refer to targets other than by address and port: an IP address, a host name with or without a
+ * port, or a target's configured name.
+ */
 public record TargetName(String text) {
-    /** Empty for an address with a port, and for what is none of these. An address gets its usual notation. */
+    /** Parses a name, and normalizes an IP address. Returns empty for an address with a port, and for invalid text. */
     public static Optional<TargetName> of(String text) {
         try {
             return Optional.of(new TargetName(
@@ -17,7 +20,7 @@ public record TargetName(String text) {
         }
     }
 
-    /** An address with a port, or without one for all its ports. */
+    /** Parses an address with a port, or a bare address, which stands for all ports. */
     public static Endpoint address(String text) {
         try {
             return Endpoint.withoutPort(text.replaceFirst("^\\[(.*)]$", "$1"));

@@ -4,11 +4,11 @@ package io.weir.model;
 import java.util.Optional;
 
 /**
- * What a {@link Group} says about one of its targets.
+ * The options of one target in a {@link Group}.
  *
- * @param name what operators call it, 1 to 64 of {@code [A-Za-z0-9._-]}
- * @param backup whether it serves only while too few others can
- * @param maxConnections at which it gets no new one, counted over all proxies of this node; 0: no limit
+ * @param name a name for operators, 1 to 64 of {@code [A-Za-z0-9._-]}
+ * @param backup whether the target is used only while too few regular targets are available
+ * @param maxConnections the target's connection limit, counted over all proxies of this node; 0 for no limit
  */
 public record TargetOptions(Optional<String> name, boolean backup, int maxConnections) {
     public static final TargetOptions NONE = new TargetOptions(Optional.empty(), false, 0);

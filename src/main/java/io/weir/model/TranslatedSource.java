@@ -2,9 +2,9 @@
 package io.weir.model;
 
 /**
- * What a target sees in place of the client.
+ * The source that a target sees instead of the client's.
  *
  * @param peer the address and the port
- * @param staysWithHost whether Weir has chosen this host's own address, so that the connection cannot go on at another node
+ * @param staysWithHost whether the address is this host's own, so that the connection cannot fail over to another node
  */
 public record TranslatedSource(Flow.Peer peer, boolean staysWithHost) {}

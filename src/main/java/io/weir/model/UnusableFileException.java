@@ -1,6 +1,9 @@
 package io.weir.model;
 
-/** A file that the configuration names can be read, but what it holds cannot work. The message has its path and the reason. */
+/**
+ * A file that the configuration refers to is readable, but its content is unusable. The message has the path and the
+ * reason.
+ */
 public final class UnusableFileException extends IllegalStateException {
 
     private static final long serialVersionUID = 1L;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.model;
 
-/** Which backups serve while too few other targets can. */
+/** Which backup targets are used while too few regular targets are available. */
 public enum UseBackups {
-    /** The first one that can, in the order of the configuration. */
+    /** The first available backup, in the order of the configuration. */
     FIRST,
     ALL
 }

@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The origin of a web page (RFC 6454), which people copy from an address bar in more spellings than browsers send. */
+/** Normalizes the origin of a web page (RFC 6454), which users write in more spellings than browsers send. */
 public final class WebOrigin {
 
     private static final Pattern ORIGIN = Pattern.compile(
@@ -14,8 +14,8 @@ public final class WebOrigin {
     private WebOrigin() {}
 
     /**
-     * As a browser sends it: in lower case and Punycode, without a default port and a final slash. Empty for what is no origin, such
-     * as a URL with a path, a user or a wildcard.
+     * Returns the origin as a browser sends it: in lower case and Punycode, without a default port or a final slash.
+     * Returns empty for invalid text, such as a URL with a path, a user or a wildcard.
      */
     public static Optional<String> canonical(String text) {
         Matcher parts = ORIGIN.matcher(text.toLowerCase(Locale.ROOT));

@@ -1,9 +1,12 @@
 package io.weir.model;
 
-/** What a proxy with SNI routes does with a connection whose hello could not be read: silent, incomplete, or no TLS. */
+/**
+ * What a proxy with SNI routes does if the TLS ClientHello cannot be read, because it is missing, incomplete or not
+ * TLS.
+ */
 public enum WhenNoName {
-    /** It goes to its source route or to the default target. */
+    /** The connection goes to its source route or to the default target. */
     DEFAULT,
-    /** It is reset. */
+    /** The connection is reset. */
     REJECT
 }

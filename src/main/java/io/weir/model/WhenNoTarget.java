@@ -1,9 +1,12 @@
 package io.weir.model;
 
-/** What becomes of a new connection that no target can take. */
+/** What happens to a new connection if no target is available. */
 public enum WhenNoTarget {
-    /** Nobody answers, and the client tries again until it gives up. Targets that seem to have failed are tried when all have. */
+    /**
+     * The packet is dropped, so the client retries until it times out. If all targets are unhealthy, they are used
+     * anyway.
+     */
     DROP,
-    /** The client is refused at once (TCP reset, ICMP port unreachable), also when all targets seem to have failed. */
+    /** The client is refused at once (TCP reset, ICMP port unreachable), even if all targets are merely unhealthy. */
     REJECT
 }
