@@ -21,8 +21,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The differences between two configurations, one for each value, under the keys of the file. Proxies, routes and targets are
- * compared by name and not by position, so a new one at the front is one change, and another order is none.
+ * Lists the values that differ between two configurations, by their keys in the file. Proxies, routes and targets are
+ * matched by name, not by position, so an insertion is one change and a reordering is none.
  */
 public final class Changes {
 
@@ -68,7 +68,7 @@ public final class Changes {
         return List.copyOf(changes.found);
     }
 
-    /** @param before trees by their paths */
+    /** Compares two maps from a path to the tree at that path. */
     static List<Change> betweenParts(Map<String, Object> before, Map<String, Object> after) {
         Changes changes = new Changes(false, false);
         both(before, after).forEach(path -> changes.compare(path, before.get(path), after.get(path)));
@@ -81,16 +81,16 @@ public final class Changes {
         return proxies;
     }
 
-    /** Makes the trees of one proxy at a time, and only of those that differ. */
+    /** Builds trees only for proxies that differ, and only for one proxy at a time, to save memory. */
     private void compareProxies(Map<String, Proxy> before, Map<String, Proxy> after) {
         for (String name : both(before, after)) {
             Proxy old = before.get(name);
-            Proxy young = after.get(name);
-            if (!Objects.equals(old, young)) {
+            Proxy current = after.get(name);
+            if (!Objects.equals(old, current)) {
                 compare(
                         "proxies[" + name + "]",
                         old == null ? null : ConfigTree.of(old),
-                        young == null ? null : ConfigTree.of(young));
+                        current == null ? null : ConfigTree.of(current));
             }
         }
     }
@@ -99,12 +99,11 @@ public final class Changes {
         if (Objects.equals(before, after)) {
             return;
         }
-        if (before instanceof Map<?, ?> old && after instanceof Map<?, ?> young) {
-            both(old, young).forEach(key -> compare(Paths.key(path, key), old.get(key), young.get(key)));
+        if (before instanceof Map<?, ?> old && after instanceof Map<?, ?> current) {
+            both(old, current).forEach(key -> compare(Paths.key(path, key), old.get(key), current.get(key)));
         } else if (path.endsWith(".sni-routes") && (before == null || after == null)) {
-            // A change for each name, also of the first routes and the last: one line for all would be cut short. The
-            // first and
-            // the last source routes are one change, because callers of the API know them by that path.
+            // Report each SNI route separately even if the whole list is added or removed, because a single line would
+            // be truncated. A whole list of source routes stays one change, because API callers rely on that path.
             compare(path, before == null ? List.of() : before, after == null ? List.of() : after);
         } else if (before instanceof List<?> earlier
                 && after instanceof List<?> later
@@ -112,11 +111,11 @@ public final class Changes {
                 && areMaps(earlier)
                 && areMaps(later)) {
             Map<String, Object> old = named(earlier);
-            Map<String, Object> young = named(later);
-            both(old, young).forEach(name -> compare(path + "[" + name + "]", old.get(name), young.get(name)));
+            Map<String, Object> current = named(later);
+            both(old, current).forEach(name -> compare(path + "[" + name + "]", old.get(name), current.get(name)));
         } else {
             boolean needsRestart =
-                    runs(path) && RESTARTS.getOrDefault(path, Restart.NO).isNeeded(before, after);
+                    isInEffect(path) && RESTARTS.getOrDefault(path, Restart.NO).isNeeded(before, after);
             found.add(new Change(path, text(path, before), text(path, after), needsRestart));
         }
     }
@@ -166,10 +165,10 @@ public final class Changes {
     }
 
     /**
-     * Whether the value has an effect in either configuration. Settings of a listener or cluster that is switched off in both
-     * need no restart.
+     * Whether the value has an effect in either configuration. Settings of an admin API or cluster that is disabled in
+     * both need no restart.
      */
-    private boolean runs(String path) {
+    private boolean isInEffect(String path) {
         return (hasAdmin || !path.startsWith(ADMIN + ".")) && (hasCluster || !path.startsWith(CLUSTER + "."));
     }
 }

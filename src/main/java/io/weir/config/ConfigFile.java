@@ -39,7 +39,7 @@ import java.util.stream.Stream;
 /** A valid configuration with the line numbers of its file. */
 public final class ConfigFile {
 
-    /** A larger file is refused. */
+    /** The maximum size of a configuration file. */
     public static final int MAX_BYTES = FileText.MAX_BYTES;
 
     private static final String ALLOWED = "a configuration is a map {:proxies [{…}] :settings {…}}";
@@ -48,7 +48,7 @@ public final class ConfigFile {
     private final Desired desired;
     private final Lines lines;
 
-    /** Empty if the text came from elsewhere. */
+    /** Empty if the text was not read from a file. */
     private final Optional<Path> path;
 
     private ConfigFile(String name, Desired desired, Lines lines, Optional<Path> path) {
@@ -68,8 +68,8 @@ public final class ConfigFile {
     }
 
     /**
-     * Reads what {@link ConfigText} has written of a running configuration. That has all defaults, so it can be past the limits of
-     * a file. Its lists of clients have the checksums of that time, and their files are not read.
+     * Reads a running configuration that {@link ConfigText} wrote. It spells out all defaults, so it may exceed the
+     * usual size limits. Prefix files are not read: their lists keep only the stored checksums.
      *
      * @throws ConfigException with all errors, also if the file cannot be read
      */
@@ -109,7 +109,7 @@ public final class ConfigFile {
         return FileText.of(file, 2 * FileText.MAX_BYTES);
     }
 
-    /** Empty if the text came from elsewhere. */
+    /** The file; empty if the text was not read from a file. */
     public Optional<Path> path() {
         return path;
     }
@@ -190,9 +190,9 @@ public final class ConfigFile {
     }
 
     /**
-     * Errors that only a running node can find, with the line numbers of the file.
+     * Creates an exception with line numbers for errors that only a running node can detect.
      *
-     * @param messages one for each path; at least one
+     * @param messages the error message for each path; at least one
      */
     public ConfigException wrong(Map<String, String> messages) {
         ConfigFindings findings = new ConfigFindings();
@@ -200,7 +200,7 @@ public final class ConfigFile {
         return ConfigException.of(name, findings.errors());
     }
 
-    /** What has no effect, or probably another one than was meant, and what lets others read or steer the node, one line each. */
+    /** Warnings about ineffective, suspicious or insecure settings, one line each. */
     public List<String> warnings() {
         return Stream.concat(
                         IneffectiveSettings.in(desired, hosts(), lines).stream(),
@@ -209,7 +209,7 @@ public final class ConfigFile {
                 .toList();
     }
 
-    /** What is good to know of a configuration that needs no change, one line each. */
+    /** Informational notes that need no action, one line each. */
     public List<String> notes() {
         return Stream.of(
                         Exposures.note(desired).stream(),
@@ -255,9 +255,10 @@ public final class ConfigFile {
     }
 
     /**
-     * The configuration, if a node can run it.
+     * Returns the configuration if a node can run it.
      *
-     * @throws ConfigException with each setting that is not safe, or for which the data path or the heap has no room
+     * @throws ConfigException with each setting that is unsafe, or that exceeds the capacity of the data path or the
+     *     heap
      */
     public Desired runnable() {
         List<ConfigFinding> refusals = new ArrayList<>(RunConditions.violated(desired, lines));

@@ -37,38 +37,22 @@ public final class ConfigParts {
         return ConfigFile.read(PlainTree.edn(tree), "");
     }
 
-    /**
-     * One item of {@code :proxies}.
-     *
-     * @param settings provide the defaults for keys that the proxy does not have
-     */
+    /** Reads one item of {@code :proxies}. The settings provide the defaults. */
     public static Proxy proxy(Object tree, Settings settings) {
         return read(tree, ProxyKeys.under(settings));
     }
 
-    /**
-     * One item of {@code :source-routes}.
-     *
-     * @param proxy has the defaults of the targets
-     */
+    /** Reads one item of {@code :source-routes}. The settings and the proxy provide the defaults of its targets. */
     public static SourceRoute sourceRoute(Object tree, Settings settings, Proxy proxy) {
         return read(tree, RouteKeys.ofSources(group(settings, proxy)));
     }
 
-    /**
-     * One item of {@code :sni-routes}.
-     *
-     * @param proxy has the defaults of the targets
-     */
+    /** Reads one item of {@code :sni-routes}. The settings and the proxy provide the defaults of its targets. */
     public static SniRoute sniRoute(Object tree, Settings settings, Proxy proxy) {
         return read(tree, RouteKeys.ofNames(group(settings, proxy)));
     }
 
-    /**
-     * One target, or a list of them.
-     *
-     * @param proxy has the defaults of the targets
-     */
+    /** Reads one target or a list of targets. The settings and the proxy provide their defaults. */
     public static Group group(Object tree, Settings settings, Proxy proxy) {
         return read(tree, group(settings, proxy));
     }
@@ -78,11 +62,7 @@ public final class ConfigParts {
         return new GroupKind(proxy.healthDefaults(settings), listen.hasPorts() ? listen.ports() : List.of());
     }
 
-    /**
-     * {@code :health-check}.
-     *
-     * @param base has the values that the tree leaves out
-     */
+    /** Reads a {@code :health-check}. Missing keys are taken from {@code base}. */
     public static HealthCheck healthCheck(Object tree, HealthCheck base) {
         return read(tree, HealthCheckKeys.STRUCTURE.over(base));
     }

@@ -24,12 +24,12 @@ public final class ConfigText {
         return written.text.append('\n').toString();
     }
 
-    /** The same on one line. Indentation can make a text five times as long. */
+    /** The whole file on one line, because indentation can make it five times as long. */
     public static String compact(Desired desired) {
         return line(ConfigTree.of(desired));
     }
 
-    /** A value of {@link ConfigTree} that begins in this column. */
+    /** Formats a value of {@link ConfigTree} that starts at the given column. */
     static String indented(Object value, int column) {
         ConfigText written = new ConfigText();
         written.print(value, column);
@@ -43,7 +43,7 @@ public final class ConfigText {
         return written.text.toString();
     }
 
-    /** Prints on one line if that fits; otherwise one entry a line, aligned behind the bracket. */
+    /** Prints on one line if that fits; otherwise one entry per line, aligned after the bracket. */
     private void print(Object value, int column) {
         int start = text.length();
         int end = start + WIDTH - column;
@@ -58,7 +58,10 @@ public final class ConfigText {
         }
     }
 
-    /** @param end gives up behind this length of the text, so that a trial costs a line and not the whole value */
+    /**
+     * Prints on one line, but stops once the text is longer than {@code end}, so that testing whether a value fits is
+     * cheap.
+     */
     private void flat(Object value, int end) {
         switch (value) {
             case Map<?, ?> _, List<?> _ -> items(value, " ", end, (item, _) -> flat(item, end));
@@ -70,7 +73,7 @@ public final class ConfigText {
         }
     }
 
-    /** @param printer gets each value of a map or list, and its distance from the bracket */
+    /** @param printer receives each value of the map or list, and its offset from the opening bracket */
     private void items(Object value, String separator, int end, ObjIntConsumer<Object> printer) {
         boolean isMap = value instanceof Map<?, ?>;
         text.append(isMap ? '{' : '[');

@@ -14,20 +14,26 @@ import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/** Picks from a configuration file with errors, also of syntax, what the command line needs to find its node. */
+/**
+ * Extracts the settings that the command line needs to find its node from a configuration file with errors, including
+ * syntax errors.
+ */
 public final class DamagedFile {
 
-    /** A comment, a string, the sign that discards a form, a bracket, or a word. A string ends on its line. */
+    /** A comment, a string, the discard marker #_, a bracket, or a word. A string must end on its line. */
     private static final Pattern TOKEN =
             Pattern.compile(";.*|\"(?:[^\"\\\\\\n]++|\\\\.)*+\"|#_|[\\[\\]{}()]|[^\\s,\\[\\]{}()\";]+");
 
-    /** A key comes before the address that needs one. */
+    /** They are tried in this order. The API keys precede :bind, because a public address is only valid with a key. */
     private static final List<String> ADMIN_KEYS =
             List.of(":port", ":api-key", ":api-key-file", ":read-only-key-file", ":tls", ":bind");
 
     private DamagedFile() {}
 
-    /** By those values of {@code :pin-path} and {@code :admin-api} that are valid. Empty if the file cannot be read. */
+    /**
+     * Returns the node's location from the valid values of {@code :pin-path} and {@code :admin-api}. Empty if the file
+     * cannot be read.
+     */
     public static Optional<NodeLocation> location(Path file) {
         if (!Files.isRegularFile(file)) {
             return Optional.empty(); // a pipe can be read only once
@@ -91,7 +97,7 @@ public final class DamagedFile {
         return kept;
     }
 
-    /** A key of a map with its value, and not one of a map inside it; empty if there is none. */
+    /** Returns a top-level key of the map with its value, as text; empty if the key is missing. */
     private static String entry(List<String> map, String key) {
         for (int at = 1; at < map.size(); at = end(map, at)) {
             if (map.get(at).equals(key)) {
@@ -101,12 +107,12 @@ public final class DamagedFile {
         return "";
     }
 
-    /** @param key its index; negative if there is none */
+    /** @param key the index of the key's token; negative if the key is missing */
     private static List<String> valueAfter(List<String> tokens, int key) {
         return key < 0 ? List.of() : tokens.subList(key + 1, end(tokens, key + 1));
     }
 
-    /** The index after the form that begins at an index. One that is never closed takes the rest. */
+    /** The index after the form that starts at {@code begin}. An unclosed form extends to the end. */
     private static int end(List<String> tokens, int begin) {
         int depth = 0;
         for (int at = begin; at < tokens.size(); at++) {

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The settings that name files of this host. Weir usually runs as root and writes, reads or removes these files. So only
- * who may write the configuration file decides where they are, and not who has a key of the admin API.
+ * Protects the settings that name files on this host. Weir usually runs as root and writes, reads or removes these
+ * files, so they can be set only in the configuration file, never through the admin API.
  */
 public final class FilePaths {
 
@@ -23,8 +23,8 @@ public final class FilePaths {
     private FilePaths() {}
 
     /**
-     * What is wrong with a configuration that did not come from the file, by the path of the setting. A default is as good as a key
-     * that was left out.
+     * Returns an error, by setting, for each file path or command that {@code wanted} changes. A default path counts as
+     * unchanged.
      */
     public static Map<String, String> moved(Desired running, Desired wanted) {
         Map<String, Path> present = of(running.settings());
@@ -47,7 +47,10 @@ public final class FilePaths {
         return wrong;
     }
 
-    /** All paths of files, by the path of their setting. A new key is found by its type. */
+    /**
+     * All file paths in the settings, by setting. Keys are recognized by their type, so new ones are covered
+     * automatically.
+     */
     static Map<String, Path> of(Settings settings) {
         Map<String, Path> found = new LinkedHashMap<>();
         collect(SETTINGS, SettingsKeys.STRUCTURE, settings, found);

@@ -9,10 +9,10 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Reads the text of a configuration file: of a limited size. */
+/** Reads the text of a configuration file, with a size limit. */
 final class FileText {
 
-    /** Ten thousand proxies with ten targets each need half of it.  */
+    /** Ten thousand proxies with ten targets each take about half of this. */
     static final int MAX_BYTES = 8 << 20;
 
     private FileText() {}

@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What each key of the configuration file means, with its default and range, as the declarations say it. */
+/** Generates the manual's tables from the key declarations: the meaning, default and range of each key. */
 public final class KeyTable {
 
     /** The tables by heading. Keys of nested maps are in the table of the outer map. */
@@ -41,10 +41,10 @@ public final class KeyTable {
     }
 
     /**
-     * A key. Values and other keys stand in backticks.
+     * The row of one key. Values and other keys are in backticks.
      *
-     * @param key with the keys of the maps around it, as in {@code :listen :port}
-     * @param missing the default, or what a missing key means; then the range
+     * @param key the key, preceded by those of the enclosing maps, as in {@code :listen :port}
+     * @param missing the default or the meaning of a missing key, followed by the range
      */
     public record Row(String key, String meaning, String missing) {}
 

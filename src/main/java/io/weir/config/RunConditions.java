@@ -17,7 +17,7 @@ public final class RunConditions {
     /**
      * Returns the configuration if a node can run it. For configurations that were not read from a file.
      *
-     * @throws ConfigException with each setting that is not safe, or for which the data path has no room
+     * @throws ConfigException with each setting that is unsafe, or that exceeds the capacity of the data path
      */
     public static Desired require(Desired desired) {
         List<ConfigFinding> refusals = violated(desired, Lines.NONE);
@@ -29,12 +29,12 @@ public final class RunConditions {
 
     static List<ConfigFinding> violated(Desired desired, Lines lines) {
         ConfigFindings findings = new ConfigFindings();
-        sealed(desired.settings().control().cluster(), lines, findings);
+        requireKeyring(desired.settings().control().cluster(), lines, findings);
         roomForSniRoutes(desired, lines, findings);
         return findings.errors();
     }
 
-    /** Names the first route that has no room. */
+    /** Reports the first SNI route that exceeds the limit. */
     private static void roomForSniRoutes(Desired desired, Lines lines, ConfigFindings findings) {
         int room = SniRoute.MAX_ROUTES;
         for (int i = 0; i < desired.proxies().size() && room >= 0; i++) {
@@ -51,8 +51,11 @@ public final class RunConditions {
         }
     }
 
-    /** The published examples have neither a keyring nor {@code :insecure}. They are valid, but not safe to run. */
-    private static void sealed(Cluster cluster, Lines lines, ConfigFindings findings) {
+    /**
+     * A cluster without a keyring or {@code :insecure} is refused here and not by the parser, because published
+     * examples have neither.
+     */
+    private static void requireKeyring(Cluster cluster, Lines lines, ConfigFindings findings) {
         boolean open = cluster.keyringFile().isEmpty() && !cluster.insecure();
         if (cluster.enabled() && open && !cluster.bindAddress().isLoopback()) {
             String path = "settings.cluster.bind-address";

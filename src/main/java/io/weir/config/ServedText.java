@@ -17,14 +17,15 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * What a node serves, in the form in which nodes compare it. It leaves out what may rightly differ: the order, the names of interfaces, and
- * with BGP the source addresses. It also leaves out defaults, so that another version with more keys is no difference.
+ * A canonical text of the served configuration, which nodes compare with each other. It omits what may differ between
+ * nodes: order, interface names and, with BGP, source addresses. It also omits defaults, so that versions with
+ * different sets of keys agree.
  */
 public final class ServedText {
 
     private ServedText() {}
 
-    /** The parts of the text. A secret is there only by its fingerprint. */
+    /** Returns the text in pieces. Secrets appear only as fingerprints. */
     public static Stream<String> of(Desired desired, UnaryOperator<String> fingerprint) {
         Settings settings = desired.settings();
         Map<String, Object> common = ShortTree.of(settings, SharedText::isCommon);
@@ -60,7 +61,11 @@ public final class ServedText {
         return value instanceof Map<?, ?> ? tree : value;
     }
 
-    /** @throws ConfigException if a text is malformed */
+    /**
+     * Lists the differences between two such texts.
+     *
+     * @throws ConfigException if a text is malformed
+     */
     public static List<Change> between(String here, String there) {
         return Changes.betweenParts(parts(here), parts(there));
     }

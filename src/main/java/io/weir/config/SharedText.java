@@ -25,10 +25,13 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The part of a configuration that revisions hold: the proxies and the common settings. All else is each node's own. */
+/**
+ * The part of a configuration that revisions hold: the proxies and the common settings. All other settings are local to
+ * each node.
+ */
 public final class SharedText {
 
-    /** A new setting is a node's own until it is named here. */
+    /** The settings that revisions share. A setting that is not listed here is local. */
     private static final Set<String> COMMON = Set.of(
             "connection-timeout-sec",
             "udp-timeout-sec",
@@ -58,12 +61,12 @@ public final class SharedText {
         return without(file, false, key -> !isCommon(key));
     }
 
-    /** The rest of it. */
+    /** The local part of a valid file. */
     static String own(String file) {
         return without(file, true, SharedText::isCommon);
     }
 
-    /** For a configuration that has no text. */
+    /** The shared part of a configuration that was not read from a text. */
     public static String of(Desired desired) {
         return TextPatch.rewrite("", tree(desired));
     }
@@ -80,10 +83,11 @@ public final class SharedText {
     }
 
     /**
-     * Reads a revision as this node runs it.
+     * Parses a revision and combines it with this node's local settings.
      *
-     * @param own the node's settings, which the text may repeat but not change
-     * @param lists the only directory from which it may name files of clients, because it comes from a peer or from a caller
+     * @param own the node's settings; the text may repeat local ones, but not change them
+     * @param lists the only directory in which the text may name prefix files, because it comes from a peer or an API
+     *     caller
      * @throws ConfigException with all errors
      */
     public static ConfigFile read(String text, String name, Settings own, Optional<Path> lists) {
@@ -91,9 +95,9 @@ public final class SharedText {
     }
 
     /**
-     * Parses a shared text. Each list of clients comes from the text, or else from {@code known}, or else from its file.
+     * Parses a shared text. Each prefix list comes from the text, or else from {@code known}, or else from its file.
      *
-     * @param known lists that the node has already, by file
+     * @param known the lists that the node has already loaded, by file
      */
     public static ConfigFile read(
             String text, String name, Settings own, Optional<Path> lists, Map<Path, Prefixes> known) {
@@ -136,7 +140,7 @@ public final class SharedText {
                 && lists.filter(directory -> file.startsWith(directory + "/")).isPresent();
     }
 
-    /** What is wrong with settings from elsewhere than the node's file, by path. */
+    /** Returns an error, by path, for each local setting that {@code wanted} changes. */
     public static Map<String, String> ownChanges(Settings own, Settings wanted) {
         Map<String, String> wrong = new LinkedHashMap<>();
         Changes.between(new Desired(List.of(), own), new Desired(List.of(), wanted)).stream()
@@ -189,9 +193,10 @@ public final class SharedText {
     }
 
     /**
-     * The text for a changed configuration. It is changed in place where that reads back as it should, and otherwise written anew.
+     * Returns the text for a changed configuration. The text is patched in place if the result parses to {@code after},
+     * and is otherwise rewritten.
      *
-     * @param reader makes a configuration of a text
+     * @param reader parses a text
      */
     public static String changed(String text, Desired before, Desired after, Function<String, Desired> reader) {
         String patched = TextPatch.apply(text, tree(before), tree(after));
@@ -200,7 +205,7 @@ public final class SharedText {
                 return patched;
             }
         } catch (ConfigException wrong) {
-            // If the change itself is wrong, the reader of the whole text says so again.
+            // Fall back to rewriting. If the change itself is invalid, parsing the rewritten text reports that again.
         }
         return TextPatch.rewrite(text, tree(after));
     }
@@ -212,7 +217,10 @@ public final class SharedText {
         return tree;
     }
 
-    /** A node's file for another node of its cluster. It names no host, and leaves the shared part to the revisions. */
+    /**
+     * Derives a new peer's file from this node's file. It has no host-specific values, and no shared part, which comes
+     * from the revisions.
+     */
     public static String forPeer(String file, Settings settings, Cluster.Seed self, Path keyring) {
         Map<String, Object> before = ShortTree.of(settings, "cluster"::equals);
         Map<String, Object> cluster = new LinkedHashMap<>(ShortTree.map(before.get("cluster")));

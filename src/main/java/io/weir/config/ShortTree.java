@@ -36,7 +36,7 @@ final class ShortTree {
         return map(shortened(without(tree, defaults)));
     }
 
-    /** @param keys which of them to take */
+    /** @param keys selects the settings to include */
     static Map<String, Object> of(Settings settings, Predicate<String> keys) {
         Map<String, Object> tree = without(SettingsKeys.STRUCTURE.write(settings), SETTINGS);
         tree.keySet().removeIf(keys.negate());
@@ -61,7 +61,7 @@ final class ShortTree {
         return value;
     }
 
-    /** Numbers of different types are alike if they are written alike. */
+    /** Removes the entries that equal their defaults. Numbers are compared as text, because their types may differ. */
     static Map<String, Object> without(Map<String, Object> tree, Map<String, Object> defaults) {
         Map<String, Object> rest = new LinkedHashMap<>(tree);
         rest.entrySet()
@@ -74,7 +74,7 @@ final class ShortTree {
         return rest;
     }
 
-    /** Empty for what is no map. */
+    /** Casts a value to a map. Returns an empty map for any other value. */
     @SuppressWarnings("unchecked") // the keys of a tree are strings
     static Map<String, Object> map(@Nullable Object value) {
         return value instanceof Map<?, ?> ? (Map<String, Object>) value : Map.of();

@@ -58,7 +58,11 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
         return new StoredList(list.file().orElseThrow(), node, readAt, list.checksum(), data);
     }
 
-    /** @throws IllegalArgumentException if the data is damaged */
+    /**
+     * Decodes the prefixes.
+     *
+     * @throws IllegalArgumentException if the data is damaged
+     */
     public Prefixes prefixes() {
         try {
             List<Cidr> all = new ArrayList<>();

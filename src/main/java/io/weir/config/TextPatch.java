@@ -13,7 +13,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Changes the text of a configuration where its tree has changed. No comment is lost: one within a value that goes stays in its place. */
+/**
+ * Edits the text of a configuration only where its tree has changed. All comments are kept, even those inside a removed
+ * value.
+ */
 final class TextPatch {
 
     private static final Set<String> NAMED_LISTS =
@@ -28,14 +31,14 @@ final class TextPatch {
         this.text = text;
     }
 
-    /** @param before the tree of the text, with the items of each list in the text's order */
+    /** @param before the tree of the text; its lists must be in the same order as in the text */
     static String apply(String text, Map<String, Object> before, Map<String, Object> after) {
         TextPatch patch = new TextPatch(text);
         patch.change(Span.of(text), "", before, after);
         return patch.result();
     }
 
-    /** Writes a whole tree, below all comments of the former text. */
+    /** Writes a whole tree, preceded by all comments of the old text. */
     static String rewrite(String text, Map<String, Object> tree) {
         return Span.comments(text).stream().map(comment -> comment + "\n").collect(Collectors.joining())
                 + ConfigText.indented(written(tree), 0) + "\n";
@@ -87,27 +90,27 @@ final class TextPatch {
 
     private void changeList(Span span, List<?> before, List<?> after) {
         List<Span> items = span.isVector() ? span.items() : List.of(span);
-        // All targets of a group have a weight, or none.
+        // Either all targets of a group have a weight, or none has.
         boolean hasWeights = items.stream().anyMatch(item -> item.find("weight").isPresent());
-        Map<String, Object> young = new LinkedHashMap<>();
-        after.forEach(item -> young.put(name(item), hasWeights ? weighted(item) : item));
+        Map<String, Object> wanted = new LinkedHashMap<>();
+        after.forEach(item -> wanted.put(name(item), hasWeights ? weighted(item) : item));
         List<String> old = before.stream().map(TextPatch::name).toList();
-        List<String> kept = old.stream().filter(young::containsKey).toList();
+        List<String> kept = old.stream().filter(wanted::containsKey).toList();
         if (old.size() != items.size()
-                || !List.copyOf(young.keySet()).subList(0, kept.size()).equals(kept)
-                || !span.isVector() && (young.size() > 1 || kept.isEmpty())) {
+                || !List.copyOf(wanted.keySet()).subList(0, kept.size()).equals(kept)
+                || !span.isVector() && (wanted.size() > 1 || kept.isEmpty())) {
             replace(span, after);
             return;
         }
         for (int i = 0; i < items.size(); i++) {
-            Object item = young.remove(old.get(i));
+            Object item = wanted.remove(old.get(i));
             if (item == null) {
                 remove(items.get(i), items.get(i).end());
             } else {
                 change(items.get(i), "", hasWeights ? weighted(before.get(i)) : before.get(i), item);
             }
         }
-        young.values().forEach(item -> append(span, ConfigText.indented(written(item), span.column() + 1)));
+        wanted.values().forEach(item -> append(span, ConfigText.indented(written(item), span.column() + 1)));
     }
 
     private static String name(Object item) {
@@ -144,7 +147,7 @@ final class TextPatch {
         edits.add(new Edit(isLast && !followsComment && comments.isEmpty() ? previous : first.start(), next, comments));
     }
 
-    /** Removes an entry of a map with the lines of comment above it. */
+    /** Removes a map entry and the comment lines above it. */
     void cut(Span map, int key) {
         int previous = key == 0 ? map.start() + 1 : map.items().get(key - 1).end();
         String gap = text.substring(previous, map.items().get(key).start());
@@ -180,7 +183,10 @@ final class TextPatch {
                 .collect(Collectors.joining());
     }
 
-    /** A target that has only an address and a port is a string, and a list of clients has no checksum. */
+    /**
+     * Converts a tree to its short form: a target with only an address and a port becomes a string, and prefix lists
+     * lose their checksums.
+     */
     static Object written(Object value) {
         if (value instanceof List<?> list) {
             return list.stream().map(TextPatch::written).toList();

@@ -73,7 +73,7 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
                         && sessions.stream().allMatch(Session::established))
                 .findFirst()
                 .map(
-                        vip -> "BIRD tells no router of the VIP " + vip.address()
+                        vip -> "BIRD does not announce the VIP " + vip.address()
                                 + ": its file needs the :route-table and a session of that family, as 'weir setup --bgp' writes it");
     }
 }

@@ -36,7 +36,7 @@ public record Cluster(
         boolean insecure,
         boolean requireForwardSecrecy) {
 
-    /** Settings that let in nodes of versions without forward secrecy. */
+    /** Creates settings that do not require forward secrecy from peers. */
     public Cluster(
             boolean enabled,
             Optional<String> nodeId,
@@ -75,34 +75,38 @@ public record Cluster(
     }
 
     /**
-     * @param interval between two rounds of gossip
-     * @param fanout how many peers get each round
-     * @param pushPull the interval between two full exchanges with a peer
+     * The settings of gossip.
+     *
+     * @param interval the time between two gossip rounds
+     * @param fanout how many peers are contacted in each round
+     * @param pushPull the time between two full state exchanges with a peer
      */
     public record Gossip(Duration interval, int fanout, Duration pushPull) {
         public static final Gossip DEFAULT = new Gossip(Duration.ofMillis(200), 2, Duration.ofSeconds(10));
     }
 
     /**
-     * @param pingInterval between two pings
-     * @param pingTimeout of one ping, not above the interval
-     * @param indirectPings how many peers are asked to ping a peer that does not answer, before it is suspected
-     * @param suspicionMultiplier how long a suspected peer can object: this number times log2 of the members, in ping intervals
+     * The settings of the failure detector.
+     *
+     * @param pingInterval the time between two pings
+     * @param pingTimeout the timeout of one ping, at most the interval
+     * @param indirectPings how many peers are asked to ping an unresponsive peer before it is suspected
+     * @param suspicionMultiplier a suspected peer is declared dead after this number times log2(members) ping intervals
      */
     public record Detection(Duration pingInterval, Duration pingTimeout, int indirectPings, int suspicionMultiplier) {
         public static final Detection DEFAULT = new Detection(Duration.ofSeconds(1), Duration.ofMillis(500), 3, 3);
     }
 
     /**
-     * What the nodes share.
+     * Which state the nodes share.
      *
-     * @param checkers how many nodes check each target, where health is shared; empty: all do
+     * @param checkers how many nodes check each target if health is shared; empty for all nodes
      */
     public record Sync(boolean health, boolean circuitBreaker, boolean drain, boolean conntrack, OptionalInt checkers) {
 
         public static final Sync DEFAULT = new Sync(true, true, true, true, OptionalInt.empty());
 
-        /** A single node is not enough: it may have a problem of its own, or die. */
+        /** One checking node is not enough, because it may have a local problem or die. */
         public static final int FEWEST_CHECKERS = 2;
 
         public Sync {
@@ -126,7 +130,7 @@ public record Cluster(
             Optional.empty(),
             false);
 
-    /** The same settings, which refuse nodes of versions without forward secrecy. */
+    /** Returns a copy that refuses peers whose version has no forward secrecy. */
     public Cluster withForwardSecrecy() {
         return new Cluster(
                 enabled,
@@ -155,18 +159,22 @@ public record Cluster(
         }
     }
 
-    /** This record is released and cannot gain a component, so the seeds carry this: see {@link AnnotatedList}. */
+    /** A hidden field: see {@link AnnotatedList}. */
     private enum Binding {
         AS_WRITTEN,
         AUTO
     }
 
-    /** Whether the node binds to the seed that is its own, whatever {@link #bindAddress} says. */
+    /** Whether the node ignores {@link #bindAddress} and binds to the seed address that belongs to this host. */
     public boolean findsBindAddress() {
         return AnnotatedList.note(seeds, Binding.AS_WRITTEN) == Binding.AUTO;
     }
 
-    /** @param address empty to find it */
+    /**
+     * Returns a copy with another bind address.
+     *
+     * @param address the address; empty to detect it from the seeds
+     */
     public Cluster withBindAddress(Optional<IpAddress> address) {
         return new Cluster(
                 enabled,

@@ -56,7 +56,7 @@ public final class PoolRules {
     private Optional<String> persistence(Proxy proxy, StoredPersistence stored) {
         if (!proxy.sniRoutes().isEmpty()) {
             return Optional.of(
-                    "a stored client has one server, but SNI routes send it to one for each name: write :session-persistence true in the routes");
+                    "stored persistence keeps one server per client, but SNI routes need one per name: write :session-persistence true in the routes");
         }
         Proxy first = groups.computeIfAbsent(stored.groupNumber(proxy.name()), _ -> proxy);
         return first.option(ProxyOption.STORED_PERSISTENCE)

@@ -8,11 +8,11 @@ import java.util.List;
 /** Collects the errors in a configuration, so that all of them are reported at once. */
 public final class ConfigFindings {
 
-    /** Nobody reads more errors, and a hostile file must not fill the memory. */
+    /** Further errors are only counted, so that a huge invalid file cannot fill the memory. */
     private static final int MAX_ERRORS = 1000;
 
     private final List<ConfigFinding> errors = new ArrayList<>();
-    private int unsaid;
+    private int omitted;
 
     public void add(String path, int line, String message) {
         add(new ConfigFinding(path, line, message));
@@ -22,11 +22,11 @@ public final class ConfigFindings {
         if (errors.size() < MAX_ERRORS) {
             errors.add(error);
         } else {
-            unsaid++;
+            omitted++;
         }
     }
 
-    /** Whether further errors are only counted, so that their wording is wasted. */
+    /** Whether further errors are only counted. Callers can then skip building expensive messages. */
     public boolean isFull() {
         return errors.size() >= MAX_ERRORS;
     }
@@ -35,8 +35,8 @@ public final class ConfigFindings {
     public List<ConfigFinding> errors() {
         List<ConfigFinding> sorted = new ArrayList<>(errors);
         sorted.sort(Comparator.comparingInt(ConfigFinding::line));
-        if (unsaid > 0) {
-            sorted.add(new ConfigFinding("", sorted.getLast().line(), "and " + Plural.of(unsaid, "more error")));
+        if (omitted > 0) {
+            sorted.add(new ConfigFinding("", sorted.getLast().line(), "and " + Plural.of(omitted, "more error")));
         }
         return List.copyOf(sorted);
     }

@@ -27,10 +27,10 @@ public final class EdnReader {
     private final int maxValues;
     private int values;
 
-    /** The line of the first string that does not end on its line; 0: there is none. */
+    /** The line of the first string that spans lines; 0 if there is none. */
     private int openString;
 
-    /** The key of the next token if that is a secret. Errors do not quote it, because they are logged. */
+    /** The preceding key, if the next token is a secret. Errors must not quote secrets, because they are logged. */
     private Optional<String> secret = Optional.empty();
 
     private final Scanner scanner = Scanners.newScanner();
@@ -54,7 +54,7 @@ public final class EdnReader {
         try {
             return reader.document();
         } catch (SyntaxException wrong) {
-            // After a missing quote, strings and the text between them have changed places.
+            // A missing quote inverts all later strings, so report the quote instead of the resulting error.
             throw reader.openString > 0 ? new SyntaxException(reader.openString, SyntaxHints.QUOTE) : wrong;
         }
     }
@@ -276,7 +276,7 @@ public final class EdnReader {
         }
     }
 
-    /** Refuses numbers that mean something else than they say. */
+    /** Refuses numbers with a leading zero or a thousands separator, which EDN would silently misread. */
     private void refuseMisread(int line) {
         SyntaxHints.leadingZero(text.token()).ifPresent(advice -> {
             throw new SyntaxException(
@@ -307,7 +307,7 @@ public final class EdnReader {
                         : "a word that is neither a number nor a name");
     }
 
-    /** The library's message in the style of our messages. */
+    /** Adapts the library's message to our style: lower case, and no final period. */
     private static String sentence(EdnSyntaxException refused) {
         String said = Excerpt.of(refused);
         return Character.toLowerCase(said.charAt(0)) + said.substring(1, said.length() - (said.endsWith(".") ? 1 : 0));

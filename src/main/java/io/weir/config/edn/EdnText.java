@@ -10,10 +10,10 @@ import us.bpsm.edn.util.CharClassify;
 /** Feeds text to the scanner of edn-java and counts lines, which the library's own sources do not do. */
 final class EdnText implements Parseable {
 
-    /** A longer token is an attack or a broken file. Numbers of this length are still parsed at once. */
+    /** A longer token means a broken or malicious file. The limit also keeps the parsing of huge numbers fast. */
     private static final int MAX_TOKEN = 65_536;
 
-    /** Longer words are not explained. */
+    /** The most characters of a word that are examined for an error hint. */
     private static final int MAX_WORD = 100;
 
     private static final Pattern WITH_COMMAS = Pattern.compile("[0-9]{1,3}(?:,[0-9]{3})+(?![0-9])");
@@ -27,7 +27,7 @@ final class EdnText implements Parseable {
         this.text = text;
     }
 
-    /** A token is longer than any in a configuration. */
+    /** A token is longer than {@link #MAX_TOKEN}. */
     static final class TooLongException extends EdnSyntaxException {
 
         private static final long serialVersionUID = 1L;
@@ -62,7 +62,7 @@ final class EdnText implements Parseable {
         return text.substring(tokenStart, Math.min(position, text.length()));
     }
 
-    /** What stands from the beginning of the present token to the next ASCII blank, comma or bracket. */
+    /** The text from the start of the current token to the next ASCII blank, comma or bracket. */
     String word() {
         int end = tokenStart;
         while (end < text.length()
@@ -73,7 +73,10 @@ final class EdnText implements Parseable {
         return text.substring(tokenStart, end);
     }
 
-    /** Whether the present word stands between two quotes that belong to other strings: an earlier quote is missing. */
+    /**
+     * Whether the current word directly follows one quote and precedes another, which means that an earlier quote is
+     * missing.
+     */
     boolean isBetweenStrings() {
         int end = tokenStart + word().length();
         return tokenStart > 0 && text.charAt(tokenStart - 1) == '"' && end < text.length() && text.charAt(end) == '"';
@@ -88,7 +91,7 @@ final class EdnText implements Parseable {
         return before < 0 || isLineEnd(text.charAt(before));
     }
 
-    /** The number that the present token is a part of, if it is written with commas, such as 1,000. */
+    /** If the current token is part of a number with thousands separators, such as 1,000, returns that number. */
     Optional<String> numberWithCommas() {
         Matcher number = WITH_COMMAS.matcher(text);
         int start = tokenStart;

@@ -1,6 +1,6 @@
 package io.weir.config.edn;
 
-/** Makes text from a file fit for an error message: one line, printable and short. */
+/** Makes text from a file safe for an error message: one line, printable and short. */
 public final class Excerpt {
 
     private static final int MAX_LENGTH = 60;
@@ -17,7 +17,7 @@ public final class Excerpt {
         return message(String.valueOf(refused.getMessage()));
     }
 
-    /** A whole message with text from a file in it. */
+    /** Like {@link #of(String)}, but with the longer limit for a whole message. */
     static String message(String text) {
         return of(text, MAX_MESSAGE);
     }

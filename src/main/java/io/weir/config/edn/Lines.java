@@ -38,7 +38,7 @@ public final class Lines {
         return find(path, false);
     }
 
-    /** The path of a route's group, by the key that was written. */
+    /** The path of a route's group, which ends in {@code target} or {@code targets}, whichever the file uses. */
     public String groupOf(String route) {
         return Paths.key(route, at(Paths.key(route, "target")) instanceof Edn.Nil ? "targets" : "target");
     }

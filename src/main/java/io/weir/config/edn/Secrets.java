@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Values that must not appear in errors, logs and answers, because more people read those than the file. */
+/** Values that must not appear in errors, logs and API responses, which more people can read than the file. */
 public final class Secrets {
 
     /** The settings whose values are secret. */

@@ -10,9 +10,9 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * Where a value stands in the text of a valid document, for changes that leave all other characters alone.
+ * The position of a value in the text of a valid document, for edits that preserve all other text.
  *
- * @param items of a vector; of a map, its keys and values in turn
+ * @param items the items of a vector, or the alternating keys and values of a map
  */
 public record Span(String document, int start, int end, List<Span> items) {
 
@@ -29,7 +29,7 @@ public record Span(String document, int start, int end, List<Span> items) {
         List<Span> items = new ArrayList<>();
         int opened = start + (document.startsWith("#{", start) ? 1 : 0);
         if ("[{(".indexOf(document.charAt(opened)) < 0) {
-            return new Span(document, start, behind(ATOM, document, start), items);
+            return new Span(document, start, endOfMatch(ATOM, document, start), items);
         }
         int at = skip(document, opened + 1);
         for (; "]})".indexOf(document.charAt(at)) < 0; at = skip(document, items.getLast().end)) {
@@ -38,13 +38,13 @@ public record Span(String document, int start, int end, List<Span> items) {
         return new Span(document, start, at + 1, items);
     }
 
-    /** Passes blanks, comments and discarded values. */
+    /** Skips blanks, comments and discarded values. */
     private static int skip(String document, int from) {
-        int at = behind(BLANKS, document, from);
+        int at = endOfMatch(BLANKS, document, from);
         return document.startsWith("#_", at) ? skip(document, read(document, skip(document, at + 2)).end) : at;
     }
 
-    private static int behind(Pattern pattern, String document, int from) {
+    private static int endOfMatch(Pattern pattern, String document, int from) {
         Matcher matcher = pattern.matcher(document).region(from, document.length());
         return matcher.lookingAt() ? matcher.end() : from;
     }

@@ -6,18 +6,21 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Explains words that people type and EDN does not have: what is wrong, and what to write instead. */
+/** Explains common mistakes in EDN syntax: what is wrong, and what to write instead. */
 public final class SyntaxHints {
 
     public static final String QUOTE = "a string begins here and does not end on its line: is a quote missing?";
 
-    /** Describes such a string. Valid EDN, but no configuration needs one: a line end in a file name is written as \\n. */
+    /**
+     * Describes a string that spans lines. That is valid EDN, but is refused because it nearly always means a missing
+     * quote.
+     */
     static final String OPEN_STRING = "a string that does not end on its line";
 
     private static final String CURLY_QUOTES = "“”„‟«»″‶＂";
     private static final String CURLY_APOSTROPHES = "‘’‚‛′‵`";
 
-    /** A form of words, and the advice for it. In the advice, {@code $1} is the first group. */
+    /** A pattern of a mistake, and the advice for it. In the advice, {@code $1} is the first group. */
     private record Form(Pattern pattern, String advice) {
 
         static Form of(String expression, String advice) {
@@ -48,7 +51,7 @@ public final class SyntaxHints {
 
     private SyntaxHints() {}
 
-    /** @param word what stands between two ASCII blanks or brackets */
+    /** @param word the text between two ASCII blanks or brackets */
     static Optional<String> explain(String word) {
         return character(word)
                 .or(() -> number(word))
@@ -58,7 +61,7 @@ public final class SyntaxHints {
                         .map(Excerpt::message));
     }
 
-    /** The advice for a number that EDN would read as another one, or as two. */
+    /** The advice for a number with a leading zero. */
     static Optional<String> leadingZero(String word) {
         Matcher zero = LEADING_ZERO.matcher(word);
         return zero.matches()
@@ -81,7 +84,7 @@ public final class SyntaxHints {
                 : leadingZero(word);
     }
 
-    /** Characters that word processors and web pages put in the place of those that are meant. */
+    /** Explains typographic quotes, dashes and spaces, which come from word processors and web pages. */
     private static Optional<String> character(String word) {
         return word.codePoints()
                 .filter(character -> character > 0x7f || character == '`')

@@ -1,5 +1,5 @@
 /**
- * Parses EDN text, or takes a tree of JSON, to values with paths and line numbers, and collects what is found wrong
- * with them. Knows no key of the configuration but the secret ones, whose values no error may quote.
+ * Parses EDN text, or converts a JSON tree, to values with paths and line numbers, and collects their errors. The only
+ * configuration keys that it knows are the secret ones, whose values errors must not quote.
  */
 package io.weir.config.edn;

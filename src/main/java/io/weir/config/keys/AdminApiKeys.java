@@ -26,9 +26,8 @@ final class AdminApiKeys {
     private AdminApiKeys() {}
 
     private static Optional<AdminApi> read(Keys<AdminApi> keys) {
-        // A restart is needed to move the listener, because that would cut off its callers. Keys and certificates can
-        // change at
-        // any time.
+        // Moving the listener needs a restart, because it would disconnect the callers. Keys and certificates can
+        // change at any time.
         Keys<AdminApi> listener = keys.restart(Restart.YES);
         AdminApi read = new AdminApi(
                 listener.key("enabled", "serve the admin API and the dashboard")

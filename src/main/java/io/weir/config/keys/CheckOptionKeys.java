@@ -20,7 +20,10 @@ import java.util.Set;
 import java.util.regex.PatternSyntaxException;
 import java.util.stream.Collectors;
 
-/** The keys of a health check that say what it sends and expects. A check that names its {@code :type} inherits none of them. */
+/**
+ * The keys for what a health check sends and expects. A check with an explicit {@code :type} does not inherit them from
+ * the defaults.
+ */
 final class CheckOptionKeys {
     private static final Set<Type> DIALOGUES = EnumSet.of(Type.TCP, Type.TLS, Type.UDP);
     private static final Set<Type> HTTP = EnumSet.of(Type.HTTP, Type.HTTPS);
@@ -83,7 +86,7 @@ final class CheckOptionKeys {
                 keys.key("command", "the name of a program under `:commands`, for `:type :command`")
                         .maybe(CommonKinds.NAME, "none", CheckOptions::command)
                         .or(base::command));
-        refuseMisfits(keys, type, options);
+        refuseKeysOfOtherTypes(keys, type, options);
         return options;
     }
 
@@ -95,7 +98,7 @@ final class CheckOptionKeys {
                 own.expect().or(() -> inherited.flatMap(Step::expect)));
     }
 
-    private static void refuseMisfits(Keys<CheckOptions> keys, Type type, CheckOptions options) {
+    private static void refuseKeysOfOtherTypes(Keys<CheckOptions> keys, Type type, CheckOptions options) {
         Set<Type> expecting = EnumSet.copyOf(DIALOGUES);
         expecting.addAll(HTTP);
         only(keys, type, DIALOGUES, "send", "steps");
@@ -134,7 +137,7 @@ final class CheckOptionKeys {
                         .maybe(EXPECT, "nothing", Step::expect));
     }
 
-    /** @param forms those that are written as a map */
+    /** @param forms the forms that are allowed besides plain text, each written as a map */
     private static Kind<Payload> payload(List<Form> forms, String allowed) {
         Kind<Payload> map = Structure.<Payload>of(allowed, keys -> {
             List<Payload> found = new ArrayList<>();

@@ -57,7 +57,7 @@ public final class ClusterKeys {
                         gossip(atStart.part(Cluster::gossip)),
                         detection(atStart.part(Cluster::detection)),
                         sync(keys.part(Cluster::sync)),
-                        // A first keyring, or none any more, would split a running cluster.
+                        // Adding or removing the keyring would split a running cluster.
                         keys.restart(Restart.OF_FIRST_AND_LAST)
                                 .key("keyring-file", "file of the keys that encrypt the traffic")
                                 .maybe(Kind.path(), "none", Cluster::keyringFile),
@@ -140,7 +140,7 @@ public final class ClusterKeys {
         if (written.isPresent() && !sharesHealth) {
             keys.refuse(
                     name,
-                    "needs :sync-health true: who does not check a target takes the word of those that do; leave it out"
+                    "needs :sync-health true: nodes that do not check a target use the results of those that do; leave it out"
                             + " and every node checks all");
             return OptionalInt.empty();
         }

@@ -8,7 +8,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** Kinds that the keys of several parts have. Those parts contain each other, so none of them can hold these while it is initialized. */
+/**
+ * Kinds that several sections use. They have their own class to avoid cycles in the static initialization of those
+ * sections.
+ */
 final class CommonKinds {
 
     static final String NAMES = "names are 1 to 64 of A-Z a-z 0-9 . _ -";
@@ -17,7 +20,7 @@ final class CommonKinds {
 
     private CommonKinds() {}
 
-    /** An empty list is not written. */
+    /** Returns empty for an empty list, so that its key is not written. */
     static <T> Optional<List<T>> some(List<T> list) {
         return Optional.of(list).filter(all -> !all.isEmpty());
     }

@@ -26,15 +26,17 @@ import java.util.stream.Collectors;
 /** Reads and writes the targets of a group: a string or a map for one target, a vector for several. */
 public final class GroupKind implements Kind<Group> {
 
-    /** For writing, and for the schema. Reading needs the defaults of the present settings. */
+    /** Only for writing and for the schema. Reading needs an instance with the actual defaults. */
     public static final GroupKind ANY = new GroupKind(HealthCheck.DEFAULT, List.of());
 
     private final Kind<HealthCheck> healthCheck;
     private final List<PortRange> listener;
 
     /**
-     * @param healthDefaults the defaults for the keys that a target's own {@code :health-check} does not have
-     * @param listener the ports of the listener, if it has several: then targets need none
+     * Creates the kind for one proxy.
+     *
+     * @param healthDefaults the defaults for a target's own {@code :health-check}
+     * @param listener the listener's ports if it has several, in which case targets need no port
      */
     public GroupKind(HealthCheck healthDefaults, List<PortRange> listener) {
         this.healthCheck = HealthCheckKeys.STRUCTURE.over(healthDefaults);
@@ -68,7 +70,7 @@ public final class GroupKind implements Kind<Group> {
         return JsonSchema.reference("Targets");
     }
 
-    /** The schema of the name {@code Targets}. */
+    /** The JSON schema that is referred to as {@code Targets}. */
     public static Map<String, Object> definition() {
         Map<String, Object> one = Map.of("oneOf", List.of(JsonSchema.type("string"), TargetKeys.STRUCTURE.schema()));
         Map<String, Object> several =

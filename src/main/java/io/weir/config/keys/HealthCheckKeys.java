@@ -94,7 +94,10 @@ public final class HealthCheckKeys {
                 .filter(codes -> !codes.isEmpty());
     }
 
-    /** Only long runs are written as ranges, so that earlier versions can read what they could have written. */
+    /**
+     * Groups the codes for writing. Only long runs become ranges, so that earlier versions, which have no ranges, can
+     * read ordinary lists.
+     */
     private static List<List<Integer>> ranges(List<Integer> codes) {
         List<List<Integer>> ranges = new ArrayList<>();
         for (int first = 0; first < codes.size(); first += ranges.getLast().size()) {

@@ -51,8 +51,8 @@ public final class ListenKeys {
             .named("Listen", Map.of("oneOf", JsonSchema.either("port", "ports")));
 
     /**
-     * The data path holds 65,536 listeners on single ports and as many on ranges. Interfaces and ports multiply, so a small
-     * file can name millions. They are refused before an object is made for each.
+     * The total for single ports and ranges. Interfaces and ports multiply, so a small file can describe millions of
+     * listeners. This limit is checked before they are created.
      */
     public static final int MAX_LISTENERS = 2 * Listen.MAX_LISTENERS;
 
@@ -82,7 +82,7 @@ public final class ListenKeys {
         if ((keys.has("address") || keys.has("addresses")) && addresses.isEmpty()
                 || keys.has("interfaces") && interfaces.isEmpty()
                 || keys.has("protocols") && protocols.isEmpty()) {
-            // The listener would match more than was meant, and seem to conflict with others.
+            // Without the invalid value, the listener would match more than intended and cause false conflicts.
             return Optional.empty();
         }
         Set<Protocol> taken = Set.copyOf(protocols.orElse(List.of(Protocol.values())));
@@ -112,7 +112,7 @@ public final class ListenKeys {
                 : one.or(() -> several);
     }
 
-    /** {@code :ports} is written only for several. */
+    /** Reads {@code :port} or {@code :ports}. The latter is written only if there are several ports. */
     private static Optional<List<PortRange>> ports(Keys<Listen> keys) {
         Optional<PortRange> one = keys.key("port", "TCP and UDP port, or a range: `\"10000-10100\"`")
                 .maybe(

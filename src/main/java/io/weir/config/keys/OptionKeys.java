@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
-/** Reads keys that stand for a {@link ProxyOption}. None is written with its default, so that earlier versions can read what does not use it. */
+/**
+ * Reads the keys of {@link ProxyOption}s. Default values are never written, so that earlier versions can read a
+ * configuration that uses no newer option.
+ */
 final class OptionKeys {
     private final Keys<Proxy> keys;
     private final List<UnaryOperator<Proxy>> read = new ArrayList<>();

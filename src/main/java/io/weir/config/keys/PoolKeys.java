@@ -12,7 +12,7 @@ import io.weir.model.StoredPersistence;
 import io.weir.model.UseBackups;
 import java.util.Optional;
 
-/** The keys of a proxy that say who is served, and by which of its targets. */
+/** The keys of a proxy for access control and target selection. */
 public final class PoolKeys {
     public static final Structure<StoredPersistence> STORED = Structure.of(
             "write true, false or a map such as {:timeout-sec 600}",

@@ -25,7 +25,7 @@ final class PortKinds {
         return Map.of("oneOf", List.of(PORT.schema(), text));
     });
 
-    /** Several, of which no two have a port in common. */
+    /** Several ports or ranges that do not overlap. */
     static final Kind<List<PortRange>> SEVERAL = Kind.atLeastOne(distinct(), RANGES);
 
     private PortKinds() {}
@@ -41,7 +41,7 @@ final class PortKinds {
         }
     }
 
-    /** Whether it is meant to be a range, and not one port. */
+    /** Whether the value looks like a range rather than a single port. */
     static boolean isRange(Value value) {
         return value.edn() instanceof Edn.Text(String text, int _) && text.matches("[0-9\\s]+-[0-9\\s]+");
     }

@@ -11,7 +11,10 @@ import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.Optional;
 
-/** {@code :allow} and {@code :deny}: prefixes, or a file with one in each line. Only a configuration's own text makes Weir read a file. */
+/**
+ * The value of {@code :allow} and {@code :deny}: prefixes, or a file with one per line. A file is read only for EDN
+ * text, never for JSON from the admin API.
+ */
 final class PrefixesKind {
     private static final String ALLOWED =
             "write a vector of prefixes such as [\"10.0.0.0/8\"], or {:file \"/etc/weir/clients.txt\"}";
@@ -20,7 +23,7 @@ final class PrefixesKind {
                     Kind.parsed(Cidr::parse, "write a prefix or an address as a string"), ALLOWED)
             .as(Prefixes::of, Prefixes::all);
 
-    /** The checksum is written so that a reload can tell a changed file. */
+    /** The checksum is written too, so that a reload can detect a changed file. */
     private static final Kind<Prefixes> NAMED = Structure.<Prefixes>of(ALLOWED, keys -> {
         Optional<Path> file = keys.key("file", "")
                 .required(

@@ -67,7 +67,7 @@ public final class ProxyKeys {
         }
     }
 
-    /** @param settings provide the defaults for keys that a proxy does not have */
+    /** The keys of a proxy whose defaults come from these settings. */
     public static Structure<Proxy> under(Settings settings) {
         return Structure.of("a proxy is a map with :name, :listen and :default-target", new ProxyKeys(settings)::read);
     }
@@ -141,7 +141,7 @@ public final class ProxyKeys {
                 .map(options::applied);
     }
 
-    /** Reads the keys that say how packets reach the targets. */
+    /** Reads the keys that control how packets reach the targets. */
     private static void forwarding(Keys<Proxy> keys, OptionKeys options, Optional<Listen> listen) {
         options.optional(
                 "mode",

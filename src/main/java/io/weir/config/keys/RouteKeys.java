@@ -25,7 +25,7 @@ public final class RouteKeys {
 
     private static final Map<String, Object> TARGETS_ONCE = Map.of("oneOf", JsonSchema.either("target", "targets"));
 
-    /** For writing, and for the schema. Reading needs the defaults of the present settings. */
+    /** Only for writing and for the schema. Reading needs an instance with the actual defaults. */
     public static final Structure<SourceRoute> SOURCE_ROUTE = ofSources(GroupKind.ANY);
 
     public static final Structure<SniRoute> SNI_ROUTE = ofNames(GroupKind.ANY);
@@ -54,7 +54,7 @@ public final class RouteKeys {
                 .named("SniRoute", TARGETS_ONCE);
     }
 
-    /** Either key can have one target or a vector of targets. {@code :targets} is the one that is written. */
+    /** Reads {@code :target} or {@code :targets}, which are synonyms. Writing always uses {@code :targets}. */
     private static <R> Optional<Group> targets(Keys<R> keys, Kind<Group> group, Function<R, Group> value) {
         Optional<Group> one = keys.key("target", "a TARGET, or a vector of them")
                 .maybe(group, "this or `:targets`", _ -> Optional.empty());
@@ -74,7 +74,7 @@ public final class RouteKeys {
                 .optional(Kind.flag(), false, value);
     }
 
-    /** A text that could only be an address is parsed as one, so that its error is about addresses. */
+    /** Text that cannot be a host name is parsed as a prefix, so that the error message is about addresses. */
     private static Source source(String text) {
         boolean address = text.matches("[0-9./]*") || text.indexOf(':') >= 0 || text.indexOf('/') >= 0;
         return address ? new Source.Prefix(Cidr.parse(text)) : new Source.Host(HostName.parse(text));

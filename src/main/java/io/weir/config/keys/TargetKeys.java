@@ -50,7 +50,7 @@ public final class TargetKeys {
                     TargetKeys::address, Endpoint::scopedAddress, "write an IPv4 or IPv6 address as a string")
             .checked(TargetKeys::refuseNoHost);
 
-    /** A target with what its group says about it. */
+    /** A target with the options that its group stores for it. */
     public record Member(Target target, TargetOptions options, boolean isOptional) {}
 
     /** For writing, and for the schema. {@link #read} needs the defaults of the proxy. */
@@ -79,7 +79,7 @@ public final class TargetKeys {
         return HostName.parse(text);
     }
 
-    /** The parts of a target; those with errors are empty. */
+    /** A partly parsed target. Parts with errors are empty. */
     record Draft(
             Keys<Member> keys,
             Optional<Destination> destination,
@@ -93,7 +93,7 @@ public final class TargetKeys {
         }
     }
 
-    /** Turns a target that is written as a string into the map that it stands for. */
+    /** Converts a target that is written as a string to the equivalent map. */
     static Optional<Value> expanded(Value value) {
         if (!(value.edn() instanceof Edn.Text(String text, int line))) {
             return Optional.of(value);
@@ -162,7 +162,7 @@ public final class TargetKeys {
                         .orElse(0));
     }
 
-    /** 0 for the port that the client asked for. */
+    /** Reads the port. 0 means the port that the client connected to. */
     private static Optional<Integer> port(Keys<Target> keys, List<PortRange> listener) {
         Optional<Integer> port = keys.key("port", "where it listens")
                 .maybe(
@@ -175,7 +175,7 @@ public final class TargetKeys {
         return listener.isEmpty() ? keys.refuse("port", "is missing; ports are 1-65535") : Optional.of(0);
     }
 
-    /** The listener's own range says that each port leads to the same one. */
+    /** A range that equals the listener's range is accepted, and means the same as no port. */
     private static Optional<Integer> portOrSame(Value value, List<PortRange> listener) {
         if (!PortKinds.isRange(value)) {
             return PORT.read(value);

@@ -1,5 +1,5 @@
 /**
- * The declarations of all keys, a class for each section of the file. They are made with {@code schema}, and read to
- * the records of the model.
+ * The declarations of all configuration keys, with one class for each section of the file. They use {@code
+ * config.schema}, and produce the records of the model.
  */
 package io.weir.config.keys;

@@ -32,11 +32,15 @@ public final class Contradictions {
         this.findings = findings;
     }
 
-    /** @param proxies the proxies without errors, by their index in the file */
+    /**
+     * Adds all contradictions to the findings.
+     *
+     * @param proxies the proxies without errors, by their index in the file
+     */
     public static void find(
             SortedMap<Integer, Proxy> proxies, Settings settings, Lines lines, ConfigFindings findings) {
         Contradictions contradictions = new Contradictions(List.copyOf(proxies.keySet()), lines, findings);
-        Rules.check(List.copyOf(proxies.values()), settings, proxy -> Optional.empty(), contradictions::tell);
+        Rules.check(List.copyOf(proxies.values()), settings, proxy -> Optional.empty(), contradictions::report);
         PoolRules rules = new PoolRules(settings);
         proxies.forEach((index, proxy) -> rules.violations(proxy)
                 .forEach(found ->
@@ -49,7 +53,7 @@ public final class Contradictions {
         findings.add(path, lines.of(path), message);
     }
 
-    /** Refuses a duplicate, and tells where the first one is. */
+    /** Refuses a duplicate, and names the place of the first occurrence. */
     private void refuse(String path, String message, String earlier) {
         int line = lines.of(earlier);
         refuse(path, message + ", first by " + earlier + (line > 0 ? " on line " + line : ""));
@@ -59,7 +63,7 @@ public final class Contradictions {
         return Paths.item("proxies", indices.get(proxy));
     }
 
-    private void tell(Contradiction contradiction) {
+    private void report(Contradiction contradiction) {
         String path = path(contradiction.proxy());
         switch (contradiction) {
             case Contradiction.NameTaken taken ->

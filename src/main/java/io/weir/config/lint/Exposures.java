@@ -23,14 +23,15 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Finds what lets others read or steer a node: settings, alone or together, and the modes of the files that hold keys. They are
- * warnings, because all of them can be meant. What is never meant is refused by {@link io.weir.config.RunConditions} and by the readers of the files.
+ * Finds settings and file permissions that let others read or control a node. These are only warnings, because each can
+ * be intended. Unsafe settings that are never intended are refused by {@link io.weir.config.RunConditions} and by the
+ * readers of key files.
  */
 public final class Exposures {
 
     private static final String ADMIN = "settings.admin-api";
 
-    /** Networks whose addresses strangers on the Internet do not reach. */
+    /** Networks that cannot be reached from the Internet. */
     private static final List<Cidr> PRIVATE = Stream.of(
                     "10.0.0.0/8",
                     "172.16.0.0/12",
@@ -56,8 +57,10 @@ public final class Exposures {
     }
 
     /**
+     * Returns the warnings for a configuration.
+     *
      * @param file the configuration file; empty if the configuration has none
-     * @param access what other users of this host may do with a file
+     * @param access returns what other users of this host may do with a file
      */
     public static List<ConfigFinding> in(
             Desired desired, Optional<Path> file, Function<Path, FileAccess> access, Lines lines) {
@@ -70,12 +73,12 @@ public final class Exposures {
         found.metrics(found.settings.metrics());
         desired.settings()
                 .commands()
-                .forEach((name, words) -> found.keptBy("settings.commands", Path.of(words.getFirst())));
+                .forEach((name, words) -> found.warnIfReplaceable("settings.commands", Path.of(words.getFirst())));
         found.cluster(found.settings.cluster());
         return found.findings.errors();
     }
 
-    /** What everyone may know who has not read the manual, although nothing is wrong with it. */
+    /** Returns a note if the admin API needs no key. That is allowed, but may surprise the operator. */
     public static Optional<String> note(Desired desired) {
         AdminApi api = desired.settings().control().adminApi();
         return api.enabled() && !needsKey(api)
@@ -89,20 +92,20 @@ public final class Exposures {
         return api.hasKey() || api.readOnlyKeyFile().isPresent();
     }
 
-    private void tell(String path, String message) {
+    private void warn(String path, String message) {
         findings.add(path, lines.of(path), message);
     }
 
     private void file(Path config) {
         access.apply(config)
                 .changeable()
-                .ifPresent(place -> tell(
+                .ifPresent(place -> warn(
                         "",
                         "every user of this host can change this file, and with it what weir does: chmod o-w "
                                 + place));
         if (desired.settings().guards().hashSeed().isPresent()
                 && access.apply(config).isReadable()) {
-            tell(
+            warn(
                     "settings.hash-seed",
                     "every user of this host can read this seed, and with it choose targets: chmod o= " + config);
         }
@@ -110,7 +113,7 @@ public final class Exposures {
 
     private void accessLog(AccessLog log) {
         if (log.enabled() && access.apply(log.path()).isReadable()) {
-            tell(
+            warn(
                     "settings.access-log.path",
                     "every user of this host can read the clients' addresses: chmod o= " + log.path());
         }
@@ -119,50 +122,50 @@ public final class Exposures {
     private void adminApi(AdminApi api, Optional<Path> file) {
         String bind = Paths.key(ADMIN, "bind");
         if (!needsKey(api) && api.allowedOrigins().orElse(List.of()).contains("*")) {
-            tell(
+            warn(
                     Paths.key(ADMIN, "allowed-origins"),
                     "\"*\" lets every web page that is open in a browser on this host read the configuration and state of"
                             + " this node: name the origins that may, or set an :api-key-file");
         }
         if (!api.bind().isLoopback() && api.tls().isEmpty()) {
-            tell(
+            warn(
                     bind,
                     "callers of " + api.bind() + " send their key unencrypted: set :tls, or bind to 127.0.0.1 and call"
                             + " through ssh -L");
         }
         if (api.bind().isLoopback() && needsKey(api) && api.tls().isEmpty()) {
-            published(api);
+            warnIfProxied(api);
         }
         file.filter(config -> api.apiKey().isPresent() && access.apply(config).isReadable())
-                .ifPresent(config -> tell(
+                .ifPresent(config -> warn(
                         Paths.key(ADMIN, "api-key"),
                         "every user of this host can read this key: chmod o= " + config
                                 + ", or write the key into an :api-key-file"));
-        api.apiKeyFile().ifPresent(key -> keptBy(Paths.key(ADMIN, "api-key-file"), key));
-        api.readOnlyKeyFile().ifPresent(key -> keptBy(Paths.key(ADMIN, "read-only-key-file"), key));
+        api.apiKeyFile().ifPresent(key -> warnIfReplaceable(Paths.key(ADMIN, "api-key-file"), key));
+        api.readOnlyKeyFile().ifPresent(key -> warnIfReplaceable(Paths.key(ADMIN, "read-only-key-file"), key));
         api.tls().ifPresent(tls -> {
             String key = Paths.key(ADMIN, "tls.key");
             if (access.apply(tls.key()).isReadable()) {
-                tell(key, "every user of this host can read the private key: chmod o= " + tls.key());
+                warn(key, "every user of this host can read the private key: chmod o= " + tls.key());
             }
-            keptBy(key, tls.key());
-            keptBy(Paths.key(ADMIN, "tls.cert"), tls.certificate());
+            warnIfReplaceable(key, tls.key());
+            warnIfReplaceable(Paths.key(ADMIN, "tls.cert"), tls.certificate());
         });
     }
 
-    /** A secret that others can replace by one that they know. */
-    private void keptBy(String path, Path file) {
+    /** Warns if other users can replace the file. */
+    private void warnIfReplaceable(String path, Path file) {
         access.apply(file)
                 .changeable()
-                .ifPresent(place -> tell(path, "every user of this host can replace " + file + ": chmod o-w " + place));
+                .ifPresent(place -> warn(path, "every user of this host can replace " + file + ": chmod o-w " + place));
     }
 
-    /** Targets on this host make the admin API reachable although it listens on a loopback address. */
-    private void published(AdminApi api) {
+    /** Warns if a proxy has the admin API as a target, which exposes it although it listens on a loopback address. */
+    private void warnIfProxied(AdminApi api) {
         for (int i = 0; i < desired.proxies().size(); i++) {
             Proxy proxy = desired.proxies().get(i);
             if (proxy.groups().flatMap(Exposures::endpoints).anyMatch(target -> isAt(api, proxy, target))) {
-                tell(
+                warn(
                         Paths.item("proxies", i),
                         "clients of " + proxy.name() + " reach the admin API, and send their key unencrypted: set :tls"
                                 + " under :admin-api, or take that target out");
@@ -184,7 +187,10 @@ public final class Exposures {
         return isPort && target.address().equals(api.bind());
     }
 
-    /** An address of a private network is taken for one that only the monitoring reaches. */
+    /**
+     * Warns about metrics on a public address. A private address is assumed to be reachable only by the monitoring
+     * system.
+     */
     private void metrics(ControlPlane.Metrics metrics) {
         IpAddress bind = metrics.bind();
         boolean isVip = desired.proxies().stream()
@@ -192,7 +198,7 @@ public final class Exposures {
         if (metrics.enabled()
                 && !bind.isLoopback()
                 && (isVip || PRIVATE.stream().noneMatch(network -> network.contains(bind)))) {
-            tell(
+            warn(
                     "settings.metrics.bind",
                     "everyone who reaches " + bind.beforePort() + ":" + metrics.port()
                             + " can read the metrics, which name"
@@ -205,11 +211,11 @@ public final class Exposures {
             return;
         }
         String keyring = "settings.cluster.keyring-file";
-        cluster.keyringFile().ifPresent(file -> keptBy(keyring, file));
+        cluster.keyringFile().ifPresent(file -> warnIfReplaceable(keyring, file));
         if (cluster.insecure()
                 && cluster.keyringFile().isEmpty()
                 && !cluster.bindAddress().isLoopback()) {
-            tell(
+            warn(
                     "settings.cluster.insecure",
                     "everyone who reaches " + cluster.bindAddress().beforePort() + ":" + cluster.bindPort()
                             + " can join, see all clients and take targets out of service: write a :keyring-file, the same"

@@ -29,7 +29,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Finds what a valid configuration says and what has no effect, or probably another one than was meant. */
+/** Finds valid settings that have no effect, or probably not the intended one. */
 public final class IneffectiveSettings {
 
     /** Sections that do nothing unless they are switched on. */
@@ -57,7 +57,11 @@ public final class IneffectiveSettings {
         this.enabled = desired.settings().control().health().enabled();
     }
 
-    /** @param hosts the host names, by path */
+    /**
+     * Returns the warnings for a configuration.
+     *
+     * @param hosts the host names in the configuration, by path
+     */
     public static List<ConfigFinding> in(Desired desired, Map<String, String> hosts, Lines lines) {
         IneffectiveSettings found = new IneffectiveSettings(desired, lines);
         found.sections();
@@ -72,7 +76,7 @@ public final class IneffectiveSettings {
         return found.findings.errors();
     }
 
-    /** A listener takes UDP unless it says otherwise, so HTTP/3 passes its SNI routes without anyone having asked for that. */
+    /** Listeners accept UDP by default, so HTTP/3 bypasses their SNI routes, which operators may not expect. */
     public static Stream<String> quicNotes(Desired desired) {
         return desired.proxies().stream()
                 .filter(proxy -> !proxy.sniRoutes().isEmpty()
@@ -113,7 +117,7 @@ public final class IneffectiveSettings {
                     .noneMatch(TargetOptions::backup)) {
                 unused(path, "without a target with :backup true", "min-targets", "use-backups", "failback");
             } else if (!proxy.isChecked(desired.settings())) {
-                tell(path, "nothing tells its backups when to take over: give it a :health-check");
+                warn(path, "its backups never take over without health checks: give it a :health-check");
             }
             if (!hasTcp) {
                 unused(path, "in a proxy that takes no TCP", "retries", "on-unhealthy", "connection-timeout-sec");
@@ -131,7 +135,7 @@ public final class IneffectiveSettings {
                                     && !Set.of(HealthCheck.Type.UDP, HealthCheck.Type.DNS)
                                             .contains(check.type())
                                     && check.port().isEmpty())) {
-                tell(
+                warn(
                         path,
                         "takes only UDP, but its targets are checked by TCP on the same port: write :health-check {:type :udp}, :dns or :ping, or the :port that takes TCP");
             }
@@ -141,12 +145,12 @@ public final class IneffectiveSettings {
     private void unused(String proxy, String when, String... keys) {
         for (String key : keys) {
             if (!(lines.at(Paths.key(proxy, key)) instanceof Edn.Nil)) {
-                tell(Paths.key(proxy, key), "does nothing " + when);
+                warn(Paths.key(proxy, key), "does nothing " + when);
             }
         }
     }
 
-    private void tell(String path, String message) {
+    private void warn(String path, String message) {
         findings.add(path, lines.of(path), message);
     }
 
@@ -162,12 +166,12 @@ public final class IneffectiveSettings {
         }
     }
 
-    /** A section without the switch. One that says {@code :enabled false} is off on purpose. */
+    /** Warns about a section without {@code :enabled}. An explicit {@code :enabled false} is intended. */
     private void section(String path) {
         if (lines.at(path) instanceof Edn.Table table
                 && !table.entries().isEmpty()
                 && table.find("enabled").isEmpty()) {
-            tell(path, "does nothing without :enabled true");
+            warn(path, "does nothing without :enabled true");
         }
     }
 
@@ -177,9 +181,9 @@ public final class IneffectiveSettings {
             String path = Paths.item("proxies", i);
             if (proxy.sniRoutes().isEmpty()) {
                 proxy.option(ProxyOption.HELLO_TIMEOUT)
-                        .ifPresent(_ -> tell(Paths.key(path, "hello-timeout-ms"), NO_HELLO));
+                        .ifPresent(_ -> warn(Paths.key(path, "hello-timeout-ms"), NO_HELLO));
                 if (proxy.option(ProxyOption.WHEN_NO_NAME) == WhenNoName.REJECT) {
-                    tell(Paths.key(path, "when-no-name"), NO_HELLO);
+                    warn(Paths.key(path, "when-no-name"), NO_HELLO);
                 }
             }
         }
@@ -197,7 +201,7 @@ public final class IneffectiveSettings {
                     && !proxy.groups()
                             .flatMap(group -> group.targets().stream())
                             .allMatch(IneffectiveSettings::isLoopback)) {
-                tell(
+                warn(
                         Paths.key(Paths.item("proxies", i), hasKey ? "local-clients" : "listen"),
                         "with :mode :nat, clients of 127.0.0.1 and ::1 reach only targets on a loopback address: write :hairpin true");
             }
@@ -216,36 +220,36 @@ public final class IneffectiveSettings {
             if (!proxy.translatesSource()
                     && !proxy.hasTunnel()
                     && proxy.option(ProxyOption.SOURCE_ADDRESSES).isPresent()) {
-                tell(Paths.key(path, "source-addresses"), NO_SOURCE);
+                warn(Paths.key(path, "source-addresses"), NO_SOURCE);
             }
             if (proxy.directReturn().isEmpty() && proxy.option(ProxyOption.ENCAPSULATION) != Encapsulation.NONE) {
-                tell(Paths.key(path, "encapsulation"), "does nothing without :mode :dsr");
+                warn(Paths.key(path, "encapsulation"), "does nothing without :mode :dsr");
             }
             if (proxy.option(ProxyOption.ENCAPSULATION) != Encapsulation.GUE
                     && !proxy.option(ProxyOption.GUE_PORT).equals(ProxyOption.GUE_PORT.defaultValue())) {
-                tell(Paths.key(path, "gue-port"), "does nothing without :encapsulation :gue");
+                warn(Paths.key(path, "gue-port"), "does nothing without :encapsulation :gue");
             }
             if (proxy.option(ProxyOption.ANNOUNCE) != Announce.ALWAYS
                     && !(desired.settings().bgp().enabled()
                             && proxy.listen().address().isPresent())) {
-                tell(
+                warn(
                         Paths.key(path, "announce"),
                         "does nothing without the listener's :address and :bgp {:enabled true} in the settings");
             }
             if (proxy.option(ProxyOption.HAIRPIN) && proxy.directReturn().isPresent()) {
-                tell(
+                warn(
                         Paths.key(path, "hairpin"),
                         "does nothing in :mode :dsr, where targets answer all clients directly");
             }
             if (proxy.option(ProxyOption.HAIRPIN) && proxy.option(ProxyOption.MODE) == Mode.FULL_NAT) {
-                tell(
+                warn(
                         Paths.key(path, "hairpin"),
                         "does nothing in :mode :full-nat, where all clients get a source address");
             }
         }
         if (!desired.settings().sourceAddresses().isEmpty()
                 && desired.proxies().stream().noneMatch(Proxy::translatesSource)) {
-            tell("settings.source-addresses", NO_SOURCE);
+            warn("settings.source-addresses", NO_SOURCE);
         }
     }
 
@@ -255,17 +259,19 @@ public final class IneffectiveSettings {
         for (int i = 0; i < origins.size(); i++) {
             if (!origins.get(i).equals("*")
                     && WebOrigin.canonical(origins.get(i)).isEmpty()) {
-                tell(
+                warn(
                         Paths.item("settings.admin-api.allowed-origins", i),
                         "matches no web page: write the scheme, one host and its port alone, as in \"https://example.com:8443\"");
             }
         }
     }
 
-    /** A request's path is compared after it has been decoded and normalised. */
+    /**
+     * Request paths are decoded and normalised before they are compared, so a path with such characters never matches.
+     */
     private void metricsPath() {
         if (desired.settings().control().metrics().path().matches(".*([?#;]|%\\p{XDigit}{2}|//|/\\.\\.?(/|$)).*")) {
-            tell("settings.metrics.path", "matches no request: write a plain path, as in \"/metrics\"");
+            warn("settings.metrics.path", "matches no request: write a plain path, as in \"/metrics\"");
         }
     }
 
@@ -275,7 +281,7 @@ public final class IneffectiveSettings {
                 && !offOnPurpose
                 && desired.proxies().stream().noneMatch(proxy -> proxy.isChecked(desired.settings()))
                 && lines.at("settings.health-check-defaults") instanceof Edn.Table) {
-            tell("settings.health-check-defaults", "a check by these" + NEVER);
+            warn("settings.health-check-defaults", "a check by these" + NEVER);
         }
         for (int i = 0; i < desired.proxies().size(); i++) {
             Proxy proxy = desired.proxies().get(i);
@@ -302,21 +308,21 @@ public final class IneffectiveSettings {
             if (check.isPresent()
                     && !proxy.isChecked(desired.settings())
                     && check.get().type() != HealthCheck.Type.NONE) {
-                tell(place, "this check" + NEVER);
+                warn(place, "this check" + NEVER);
                 return; // once for each group, because all its targets usually have the same check
             }
             check.ifPresent(found -> onlyOfHttp(place, found.type()));
         }
     }
 
-    /** Without {@code :type :http}, a path is never asked for. */
+    /** Warns about HTTP keys in a check of another type. */
     private void onlyOfHttp(String check, HealthCheck.Type type) {
         if (type == HealthCheck.Type.HTTP || type == HealthCheck.Type.HTTPS || type == HealthCheck.Type.NONE) {
             return;
         }
         for (String key : List.of("path", "expected-codes")) {
             if (!(lines.at(Paths.key(check, key)) instanceof Edn.Nil)) {
-                tell(
+                warn(
                         Paths.key(check, key),
                         "a check of :type :" + EnumKeywords.of(type) + " has none: write :type :http");
             }
@@ -325,7 +331,7 @@ public final class IneffectiveSettings {
 
     private void name(String path, String host) {
         if (AddressText.isMistyped(host)) {
-            tell(path, host + " is taken for a host name; if an address is meant, correct it");
+            warn(path, host + " is taken for a host name; if an address is meant, correct it");
         }
     }
 }

@@ -1,5 +1,5 @@
 /**
- * Checks a configuration whose keys are valid one by one: finds parts that contradict each other, have no effect, or
- * let others read or steer the node.
+ * Checks across keys that are each valid: finds settings that contradict each other, have no effect, or let others read
+ * or control the node.
  */
 package io.weir.config.lint;

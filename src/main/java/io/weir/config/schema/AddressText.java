@@ -6,7 +6,7 @@ import io.weir.model.IpAddress;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Tells addresses and names apart, for advice where one is written in the place of the other. */
+/** Distinguishes addresses from host names, to give advice if one is written in place of the other. */
 public final class AddressText {
 
     private AddressText() {}
@@ -20,7 +20,7 @@ public final class AddressText {
         }
     }
 
-    /** Whether it can only be a name. */
+    /** Whether the text is a host name, and not a mistyped address. */
     static boolean isName(String text) {
         try {
             return HostName.parse(text).matches(".*[A-Za-z].*") && !isMistyped(text);
@@ -29,16 +29,16 @@ public final class AddressText {
         }
     }
 
-    /** Whether it is a valid name that was probably meant as an address: 10.1.0.o has a letter that looks like a digit. */
+    /** Whether the text is probably a mistyped address, such as 10.1.0.o with a letter that looks like a digit. */
     public static boolean isMistyped(String text) {
         return text.matches("(?:[0-9oOlIBS]{1,3}\\.){3}[0-9oOlIBS]{1,3}") && !isAddress(text);
     }
 
     /**
-     * Parses an address. If the text is something else that people write there, the message names it.
+     * Parses an address. For common mistakes (a host name, a prefix, a port), the error explains the fix.
      *
-     * @param ofName what to do with a host name
-     * @throws IllegalArgumentException if it is no address
+     * @param ofName the advice to give if the text is a host name
+     * @throws IllegalArgumentException if the text is not an address
      */
     public static <T> T parse(String text, Function<String, T> parser, String ofName) {
         try {

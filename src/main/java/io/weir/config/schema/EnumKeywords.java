@@ -14,7 +14,7 @@ public final class EnumKeywords {
         return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** The constants by keyword, in the order of their declaration, which errors keep. */
+    /** The constants by keyword, in declaration order, which is also their order in error messages. */
     static <E extends Enum<E>> Map<String, E> of(Class<E> type) {
         Map<String, E> words = new LinkedHashMap<>();
         EnumSet.allOf(type).forEach(constant -> words.put(of(constant), constant));

@@ -18,9 +18,9 @@ public final class HostName {
     private HostName() {}
 
     /**
-     * Checks a name and removes a dot at its end.
+     * Validates a name and removes a trailing dot.
      *
-     * @throws IllegalArgumentException if it is not a name, or looks like an address
+     * @throws IllegalArgumentException if the text is not a name, or looks like an address
      */
     public static String parse(String text) {
         String name = text.endsWith(".") ? text.substring(0, text.length() - 1) : text;
@@ -36,9 +36,9 @@ public final class HostName {
     }
 
     /**
-     * Checks the value of a Host header: a name or an address, and perhaps a port. It stays as it is written.
+     * Validates the value of a Host header, a name or an address with an optional port, and returns it unchanged.
      *
-     * @throws IllegalArgumentException if it is none
+     * @throws IllegalArgumentException if the value is invalid
      */
     public static String requireHeader(String text) {
         Matcher parts = HEADER.matcher(text);

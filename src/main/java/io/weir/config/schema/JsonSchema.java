@@ -9,7 +9,7 @@ public final class JsonSchema {
 
     private JsonSchema() {}
 
-    /** @param more further keywords, each followed by its value */
+    /** A schema of the named type. {@code more} has further keywords, each followed by its value. */
     public static Map<String, Object> type(String name, Object... more) {
         Map<String, Object> schema = new LinkedHashMap<>();
         schema.put("type", name);
@@ -17,7 +17,7 @@ public final class JsonSchema {
         return schema;
     }
 
-    /** A map of names, each followed by its value. Keeps their order, so that a document is the same each time it is made. */
+    /** Builds a map from alternating names and values. It keeps their order, so that the document is reproducible. */
     public static Map<String, Object> inOrder(Object... entries) {
         Map<String, Object> map = new LinkedHashMap<>();
         for (int i = 0; i < entries.length; i += 2) {

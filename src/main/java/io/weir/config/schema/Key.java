@@ -5,9 +5,9 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * One key of a map in the configuration that is read to a record. {@link Keys} declares it.
+ * One key of a configuration map that is parsed into a record. {@link Keys} declares it.
  *
- * @param value gets the value from a record; empty if the key is then not written
+ * @param value gets the value from a record; an empty result means that the key is not written
  * @param fallback the default value; empty if there is none
  * @param otherwise describes what a missing key means if there is no default value. A key with neither is required.
  * @param meaning the description in the manual
@@ -29,7 +29,7 @@ public record Key<R, T>(
         value.apply(record).ifPresent(found -> tree.put(name, kind.write(found)));
     }
 
-    /** The same key for a record that contains the present one. */
+    /** The same key, read from an outer record that contains this key's record. */
     <W> Key<W, T> within(Function<W, R> part) {
         return new Key<>(name, kind, part.andThen(value), fallback, otherwise, meaning, restart);
     }

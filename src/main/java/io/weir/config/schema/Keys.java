@@ -25,7 +25,7 @@ public final class Keys<R> {
     }
 
     /**
-     * For reading a map.
+     * Creates keys that read from a map.
      *
      * @param defaults the values of missing keys
      */
@@ -45,12 +45,12 @@ public final class Keys<R> {
         return new Keys<>(section, defaults, needed, declared);
     }
 
-    /** For keys of this map whose values belong to a record inside the record. */
+    /** For keys of this map whose values are stored in a nested record. */
     public <P> Keys<P> part(Function<R, P> part) {
         return new Keys<>(section, defaults.map(part), restart, key -> declared.accept(key.within(part)));
     }
 
-    /** @param meaning the description in the manual */
+    /** Starts the declaration of a key. {@code meaning} is its description in the manual. */
     public Declaration key(String name, String meaning) {
         return new Declaration(name, meaning);
     }
@@ -80,7 +80,7 @@ public final class Keys<R> {
         return section.refuse(name, message);
     }
 
-    /** Reports unknown keys now, so that they come before the errors that a comparison of values finds. */
+    /** Reports unknown keys now, so that they precede the errors from cross-checks of values. */
     public void close() {
         section.close();
     }
@@ -121,8 +121,8 @@ public final class Keys<R> {
         }
 
         /**
-         * A key whose default comes from another section. Nil means that there is no value, also no default; it is written as
-         * nil.
+         * A key whose default comes from another section. An explicit nil overrides that default with no value, and is
+         * written back as nil.
          */
         public <T> Optional<T> inherited(Kind<T> kind, String otherwise, Function<R, Optional<T>> value) {
             declare(Kind.orNil(kind), Optional.empty(), otherwise, value.andThen(Optional::of));

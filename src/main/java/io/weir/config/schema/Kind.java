@@ -34,7 +34,7 @@ public interface Kind<T> extends Reader<T> {
     /** The JSON schema of the written value. */
     Map<String, Object> schema();
 
-    /** @param schema is made only on request, because files are read far more often */
+    /** Creates a kind. Its schema is built on demand, because it is rarely needed. */
     static <T> Kind<T> of(Reader<T> reader, Function<T, Object> writer, Supplier<Map<String, Object>> schema) {
         return new Kind<>() {
             @Override
@@ -68,12 +68,12 @@ public interface Kind<T> extends Reader<T> {
         return whole("ports are", 1, PortRange.MAX_PORT);
     }
 
-    /** Milliseconds. */
+    /** A duration, written in milliseconds. */
     static Kind<Duration> millis(long min, long max) {
         return number("milliseconds here are", min, max, Duration::ofMillis, Duration::toMillis);
     }
 
-    /** Seconds. */
+    /** A duration, written in seconds. */
     static Kind<Duration> seconds(long min, long max) {
         return number("seconds here are", min, max, Duration::ofSeconds, Duration::toSeconds);
     }
@@ -119,10 +119,10 @@ public interface Kind<T> extends Reader<T> {
     }
 
     /**
-     * A string of printable characters without blanks, which errors do not quote.
+     * A secret string of printable characters without blanks. Errors never quote it.
      *
-     * @param what the value, for errors, for example "an api-key"
-     * @param shortest length
+     * @param what the value's name in errors, for example "an api-key"
+     * @param shortest the minimum length
      */
     static Kind<String> secret(String what, int shortest) {
         String allowed = what + " is a string of at least " + shortest + " characters without blanks";
@@ -184,7 +184,8 @@ public interface Kind<T> extends Reader<T> {
     }
 
     /**
-     * A string for a parser. The parser's message is the error. The allowed format is added unless the message already has it.
+     * A string that is converted by a parser. The parser's message becomes the error, followed by {@code allowed}
+     * unless it is an {@link AdvisingException}.
      */
     static <T> Kind<T> parsed(Function<String, T> parser, Function<T, Object> writer, String allowed) {
         Reader<T> reader = value -> {
@@ -212,7 +213,7 @@ public interface Kind<T> extends Reader<T> {
                 "write an IPv4 or IPv6 address as a string");
     }
 
-    /** The address of one host, which packets can be sent to. */
+    /** A unicast address. {@code what} is the advice in the error message. */
     static Kind<IpAddress> hostAddress(String what) {
         return address()
                 .checked((value, address) -> isOfOneHost(address)
@@ -255,7 +256,7 @@ public interface Kind<T> extends Reader<T> {
                 () -> JsonSchema.type("array", "items", kind.schema()));
     }
 
-    /** A map with names of the operator's choice, which are strings or keywords. It is written in the order of the names. */
+    /** A map with user-defined names, which are strings or keywords. It is written sorted by name. */
     static <T> Kind<Map<String, T>> mapOf(Kind<T> kind, String allowed) {
         Reader<Map<String, T>> reader = value -> {
             if (!(value.edn() instanceof Edn.Table table)) {
@@ -284,13 +285,13 @@ public interface Kind<T> extends Reader<T> {
                 () -> JsonSchema.type("object", "additionalProperties", kind.schema()));
     }
 
-    /** The same values as another type. */
+    /** Converts this kind's values to and from another type. */
     default <U> Kind<U> as(Function<T, U> forth, Function<U, T> back) {
         return of(value -> read(value).map(forth), found -> write(back.apply(found)), this::schema);
     }
 
     /**
-     * A value that has two spellings, of which one is a map.
+     * A value that can be written either in a plain form or as a map.
      *
      * @param isMap whether a value is written as the map
      */

@@ -83,7 +83,7 @@ public final class Section {
         return maybe(key, reader).orElse(fallback);
     }
 
-    /** A key whose default comes from another section. Nil means that there is no value, also no default. */
+    /** A key whose default comes from another section. An explicit nil overrides that default with no value. */
     <T> Optional<T> inherited(String key, Reader<T> reader, Optional<T> fallback) {
         Optional<T> own = maybe(key, reader);
         return entries.containsKey(key) ? own : fallback;

@@ -9,14 +9,14 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * A map in the configuration that is read to a record.
+ * A configuration map that is parsed into a record.
  *
- * @param allowed the allowed format, for the error if the value is not a map
- * @param record reads the keys and makes the record; empty if a value without a default has an error
+ * @param allowed the expected format, for the error if the value is not a map
+ * @param record reads the keys and creates the record; returns empty if a value without a default has an error
  * @param defaults the values of missing keys; empty if there are required keys
- * @param keys in the order in which they are written
- * @param name of its JSON schema; empty if the schema is written in place
- * @param rules further keywords of its JSON schema
+ * @param keys the keys, in the order in which they are written
+ * @param name the name of the JSON schema; empty if the schema is inlined
+ * @param rules additional keywords of the JSON schema
  */
 public record Structure<R>(
         String allowed,
@@ -83,7 +83,7 @@ public record Structure<R>(
         return name.isEmpty() ? definition() : JsonSchema.reference(name);
     }
 
-    /** Its JSON schema itself, not a reference to it. */
+    /** The full JSON schema, never a reference. */
     public Map<String, Object> definition() {
         Map<String, Object> properties = new LinkedHashMap<>();
         keys.forEach(key -> properties.put(key.name(), key.kind().schema()));

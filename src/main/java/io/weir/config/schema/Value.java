@@ -11,7 +11,7 @@ import java.util.Optional;
 /** A value of the document with its path. Readers report their errors to it. */
 public record Value(Edn edn, String path, ConfigFindings findings) {
 
-    /** Reports an error at this value. Returns nothing, so that a reader can return the call's result. */
+    /** Reports an error at this value. Always returns empty, so that a reader can return the call's result. */
     public <T> Optional<T> refuse(String message) {
         findings.add(path, edn.line(), message);
         return Optional.empty();
@@ -50,7 +50,7 @@ public record Value(Edn edn, String path, ConfigFindings findings) {
         return edn instanceof Edn.Vector vector ? Optional.of(new Items(vector.items())) : refuseFor(allowed);
     }
 
-    /** Makes the paths only on request, because a large file has many values and few errors. */
+    /** Builds the paths of items on demand, because a large file has many values and few errors. */
     private final class Items extends AbstractList<Value> {
         private final List<Edn> values;
 

@@ -1,5 +1,5 @@
 /**
- * The means to declare a key once: its kind of value, its default and its description. Reading, writing and the JSON
- * schema follow from the declaration, see {@link io.weir.config.schema.Keys}. Declares no key itself.
+ * The framework for declaring a key once, with its type, default and description. Reading, writing and the JSON schema
+ * follow from the declaration: see {@link io.weir.config.schema.Keys}. The keys themselves are in {@code config.keys}.
  */
 package io.weir.config.schema;

@@ -13,15 +13,18 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What a Linux server needs to be a target in direct server return: the VIP as an address of its own, for which it answers no neighbour,
- * and perhaps the end of a tunnel.
+ * The setup of a Linux server as a target in direct server return: the VIP as a local address without ARP replies, and
+ * optionally a tunnel endpoint.
  *
- * @param tunnels the families in which tunnels lead to the servers
+ * @param tunnels the outer address families of the tunnels to the servers
  */
 public record BackendDraft(
         String proxy, List<IpAddress> vips, DirectReturn directReturn, List<Family> tunnels, TunnelPath path) {
 
-    /** Empty for a proxy in another mode. A host name is taken to have an address of the VIP's family. */
+    /**
+     * Returns empty unless the proxy uses direct server return. A host name is assumed to have an address of the VIP's
+     * family.
+     */
     public static Optional<BackendDraft> of(Proxy proxy, TunnelPath path) {
         List<Family> tunnels = proxy.groups()
                 .flatMap(group -> group.targets().stream())
@@ -38,7 +41,7 @@ public record BackendDraft(
                         new BackendDraft(proxy.name(), proxy.listen().addresses(), directReturn, tunnels, path));
     }
 
-    /** Why a proxy has none. */
+    /** The message for a proxy for which {@link #of} returns empty. */
     public static String notDsrMessage(String proxy) {
         return proxy + " is not in :mode :dsr, so its servers need neither the VIP nor a tunnel";
     }
@@ -54,8 +57,9 @@ public record BackendDraft(
     }
 
     /**
-     * The rules come before the tunnel, so that it is never open to all. The sysctls come before the address, so that the server
-     * never answers ARP for it. Neighbour discovery needs none: IPv6 answers only for the addresses of the interface that is asked.
+     * The shell commands. The firewall rules come before the tunnel, so that it is never open to everyone. The sysctls
+     * come before the address, so that the server never answers ARP for it. IPv6 needs no sysctl, because neighbour
+     * discovery answers only for addresses of the receiving interface.
      */
     public List<String> commands() {
         List<String> rules = tunnels.isEmpty() ? List.of() : TunnelRules.commands(this);
@@ -77,7 +81,7 @@ public record BackendDraft(
         return commands;
     }
 
-    /** Each module makes a device that takes packets from any address. */
+    /** Loading a tunnel module creates a fallback device that accepts packets from any address. */
     private List<String> tunnel(IpAddress vip, Family outer) {
         boolean isV4 = vip.family() == Family.V4;
         record Device(String module, String name) {}
@@ -95,7 +99,7 @@ public record BackendDraft(
             commands.add("modprobe " + (outerIsV4 ? "fou" : "fou6"));
             commands.add("ip fou show | grep -qx \"" + port + " *\" || ip fou add " + port);
         }
-        if (isV4) { // the higher of this and the setting for all interfaces counts, and 2 needs an address here
+        if (isV4) { // the higher of this rp_filter and all/rp_filter applies, and loose mode (2) needs an address on the device
             commands.addAll(List.of(setting(device.name() + "/rp_filter", 2), address(vip, device.name())));
         }
         return commands;
@@ -105,7 +109,7 @@ public record BackendDraft(
         return "ip address replace " + vip + "/" + vip.family().bits() + " dev " + device;
     }
 
-    /** A small server may lack the command sysctl. */
+    /** Writes to /proc, because a minimal server may lack the sysctl command. */
     private static String setting(String name, int value) {
         return "echo " + value + " >/proc/sys/net/ipv4/conf/" + name;
     }

@@ -7,12 +7,12 @@ import io.weir.model.IpAddress.Family;
 import java.util.Arrays;
 import java.util.List;
 
-/** The text of {@code bird.conf} for a wish with routers. It names no VIP: BIRD learns those from the node. */
+/** Generates {@code bird.conf} for a BGP setup. It contains no VIP, because BIRD learns the VIPs from the node. */
 final class BirdDraft {
 
     private BirdDraft() {}
 
-    /** @param own an address of this host that no other one has */
+    /** @param own a unique address of this host, from which the router id is derived */
     static String of(SetupRequest.Peering peering, IpAddress own) {
         byte[] bytes = own.bytes();
         StringBuilder text = new StringBuilder("""

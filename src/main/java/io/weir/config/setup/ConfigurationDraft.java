@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** The text of {@code weir.edn} for a wish. */
+/** Generates {@code weir.edn} for a setup request. */
 final class ConfigurationDraft {
 
     private static final int CLUSTER_PORT = 7946;
@@ -19,7 +19,7 @@ final class ConfigurationDraft {
 
     private ConfigurationDraft() {}
 
-    static String of(SetupRequest wish, InterfacePlacement place, boolean isShared, String options) {
+    static String of(SetupRequest request, InterfacePlacement place, boolean isShared, String options) {
         return """
                 ;; Written by `weir setup`. `weir check` says what is wrong with it; %s.
                 {:proxies
@@ -32,74 +32,74 @@ final class ConfigurationDraft {
                   :admin-api {:enabled true :api-key-file "/etc/weir/api-key"}%s}}
                 """.formatted(
                         isShared ? "`weir edit` changes all nodes" : "`systemctl reload weir` applies changes",
-                        proxies(wish, place),
-                        checks(wish).strip().replace("\n", "\n  "),
+                        proxies(request, place),
+                        checks(request).strip().replace("\n", "\n  "),
                         (isShared
                                         ? "\n  ;; The proxies and checks of this file are the first revision; `weir history` has the present one.\n  :revisions true"
                                         : "")
-                                + ownSources(wish, place)
-                                + vipKeys(wish)
-                                + cluster(wish, place, options));
+                                + ownSources(request, place)
+                                + vipKeys(request)
+                                + cluster(request, place, options));
     }
 
-    private static String proxies(SetupRequest wish, InterfacePlacement place) {
+    private static String proxies(SetupRequest request, InterfacePlacement place) {
         List<String> proxies = new ArrayList<>();
-        for (IpAddress vip : wish.vips()) {
+        for (IpAddress vip : request.vips()) {
             proxies.add("""
                     {:name "%s"
                        :listen {%s%s :address "%s" :protocols [:%s]}%s
                        :default-target [%s]}""".formatted(
-                            name(wish, vip),
+                            name(request, vip),
                             // The interfaces of peers may have other names.
-                            wish.peer().isPresent() && wish.clients().isEmpty()
+                            request.peer().isPresent() && request.clients().isEmpty()
                                     ? ""
                                     : ":interfaces [\"" + place.clients().get(vip) + "\"] ",
-                            ports(wish.ports()),
+                            ports(request.ports()),
                             vip,
-                            wish.protocol().name().toLowerCase(Locale.ROOT),
-                            forwarding(wish, place, vip),
-                            targets(wish, vip.family())));
+                            request.protocol().name().toLowerCase(Locale.ROOT),
+                            forwarding(request, place, vip),
+                            targets(request, vip.family())));
         }
         return String.join("\n\n  ", proxies);
     }
 
-    /** The keys for the way back from the backends. Those of a pair must see an address that moves. */
-    private static String forwarding(SetupRequest wish, InterfacePlacement place, IpAddress vip) {
-        if (wish.mode() == Mode.DSR) {
+    /** The keys for the forwarding mode. In a pair, the source address must be one that moves with the VIP. */
+    private static String forwarding(SetupRequest request, InterfacePlacement place, IpAddress vip) {
+        if (request.mode() == Mode.DSR) {
             return "\n   :mode :dsr" + (place.routed().contains(vip) ? "\n   :encapsulation :ipip" : "");
         }
-        boolean isFullNat = wish.mode() == Mode.FULL_NAT;
+        boolean isFullNat = request.mode() == Mode.FULL_NAT;
         String local = "\n   :local-clients true";
         if (!isFullNat && !place.hairpins().contains(vip)) {
             return local;
         }
         return local
                 + (isFullNat ? "\n   :mode :full-nat" : "\n   :hairpin true")
-                + (wish.peering().isPresent() ? "" : sourcesKey("\n   ", sources(wish, place, vip)));
+                + (request.peering().isPresent() ? "" : sourcesKey("\n   ", sources(request, place, vip)));
     }
 
-    private static List<IpAddress> sources(SetupRequest wish, InterfacePlacement place, IpAddress vip) {
-        List<IpAddress> named = (wish.mode() == Mode.FULL_NAT ? wish.sources() : wish.gateways())
+    private static List<IpAddress> sources(SetupRequest request, InterfacePlacement place, IpAddress vip) {
+        List<IpAddress> named = (request.mode() == Mode.FULL_NAT ? request.sources() : request.gateways())
                 .stream()
                         .filter(source -> source.family() == vip.family() && !source.isLinkLocal())
                         .toList();
-        List<IpAddress> usual = wish.peering().isPresent()
+        List<IpAddress> usual = request.peering().isPresent()
                 ? place.towardsTargets().stream()
                         .filter(own -> own.family() == vip.family())
                         .toList()
-                : wish.peer().map(_ -> List.of(vip)).orElse(List.of());
+                : request.peer().map(_ -> List.of(vip)).orElse(List.of());
         return named.isEmpty() ? usual : named;
     }
 
     /** With BGP each node has source addresses of its own, so they are in the settings and not in the proxies. */
-    static String ownSources(SetupRequest wish, InterfacePlacement place) {
+    static String ownSources(SetupRequest request, InterfacePlacement place) {
         return sourcesKey(
                 "\n  ",
-                wish.vips().stream()
-                        .filter(vip -> wish.peering().isPresent()
-                                && (wish.mode() == Mode.FULL_NAT
+                request.vips().stream()
+                        .filter(vip -> request.peering().isPresent()
+                                && (request.mode() == Mode.FULL_NAT
                                         || place.hairpins().contains(vip)))
-                        .flatMap(vip -> sources(wish, place, vip).stream())
+                        .flatMap(vip -> sources(request, place, vip).stream())
                         .distinct()
                         .toList());
     }
@@ -112,18 +112,21 @@ final class ConfigurationDraft {
                         .collect(Collectors.joining(" ", indent + ":source-addresses [", "]"));
     }
 
-    /** The first VIP has the name alone; the first one of the other family says which. */
-    private static String name(SetupRequest wish, IpAddress vip) {
-        int position = wish.vips().indexOf(vip);
-        boolean isFirstOfFamily = wish.vips().stream()
+    /**
+     * Names the proxy of a VIP. The first VIP gets the plain name, the first of the other family a suffix -v4 or -v6,
+     * and the rest a number.
+     */
+    private static String name(SetupRequest request, IpAddress vip) {
+        int position = request.vips().indexOf(vip);
+        boolean isFirstOfFamily = request.vips().stream()
                 .filter(other -> other.family() == vip.family())
                 .findFirst()
                 .filter(vip::equals)
                 .isPresent();
         if (position == 0) {
-            return wish.name();
+            return request.name();
         }
-        return wish.name() + (isFirstOfFamily ? vip.family() == Family.V6 ? "-v6" : "-v4" : "-" + (position + 1));
+        return request.name() + (isFirstOfFamily ? vip.family() == Family.V6 ? "-v6" : "-v4" : "-" + (position + 1));
     }
 
     private static boolean isSingle(List<String> ports) {
@@ -141,55 +144,52 @@ final class ConfigurationDraft {
         return text.contains("-") ? "\"" + text + "\"" : text;
     }
 
-    private static String targets(SetupRequest wish, Family family) {
-        List<Endpoint> targets = wish.targets().stream()
+    private static String targets(SetupRequest request, Family family) {
+        List<Endpoint> targets = request.targets().stream()
                 .filter(target -> target.address().family() == family)
                 .toList();
         List<String> lines = new ArrayList<>();
         for (int i = 0; i < targets.size(); i++) {
             Endpoint target = targets.get(i);
-            lines.add("{:ip \"" + target.scopedAddress() + "\"" + port(target, wish) + "}");
+            lines.add("{:ip \"" + target.scopedAddress() + "\"" + port(target, request) + "}");
         }
         return String.join("\n                    ", lines);
     }
 
-    /**
-     * Only where clients can ask for several ports, a target may be without one: connections keep theirs. It is checked by the
-     * first.
-     */
-    private static String port(Endpoint target, SetupRequest wish) {
+    /** A target may lack a port only if the listener has several. Its health check then uses the first one. */
+    private static String port(Endpoint target, SetupRequest request) {
         if (target.hasPort()) {
             return " :port " + target.port();
         }
-        String first = wish.ports().getFirst();
-        if (isSingle(wish.ports())) {
+        String first = request.ports().getFirst();
+        if (isSingle(request.ports())) {
             return " :port " + first;
         }
-        return wish.protocol() == Protocol.UDP ? "" : " :health-check {:port " + first.replaceFirst("-.*", "") + "}";
+        return request.protocol() == Protocol.UDP ? "" : " :health-check {:port " + first.replaceFirst("-.*", "") + "}";
     }
 
-    /** Only the operator knows what a UDP service answers to. */
-    private static String checks(SetupRequest wish) {
-        return wish.protocol() == Protocol.UDP ? """
+    /** UDP services get no default check, because only the operator knows which request they answer. */
+    private static String checks(SetupRequest request) {
+        return request.protocol() == Protocol.UDP ? """
                   ;; To check the targets, give the proxy a :health-check such as {:type :dns}, {:type :udp} or {:type :ping}
                   :health-check-enabled false""" : """
                   :health-check-enabled true
                   :health-check-defaults {:type :tcp :interval-ms 2000 :timeout-ms 1000}""";
     }
 
-    /** The keys for the daemon that brings the VIPs here. */
-    private static String vipKeys(SetupRequest wish) {
-        if (wish.isPair()) {
+    /** The keys for keepalived or BIRD, whichever attracts the traffic of the VIPs. */
+    private static String vipKeys(SetupRequest request) {
+        if (request.isPair()) {
             return "\n  ;; Where keepalived says which node has the VIPs: its vrrp_notify_fifo.\n  :vrrp-notify-fifo \"/run/weir/vrrp\"";
         }
-        return wish.peering().isPresent() ? "\n  :bgp {:enabled true}" : "";
+        return request.peering().isPresent() ? "\n  :bgp {:enabled true}" : "";
     }
 
-    private static String cluster(SetupRequest wish, InterfacePlacement place, String options) {
-        String seeds = place.nodes(wish).stream()
+    private static String cluster(SetupRequest request, InterfacePlacement place, String options) {
+        String seeds = place.nodes(request).stream()
                 .map(peer -> "\"" + peer.beforePort() + ":" + CLUSTER_PORT + "\"")
                 .collect(Collectors.joining(" "));
-        return wish.peer()
+        return request.peer()
                 .map(_ -> String.join(
                         "\n  ",
                         "",

@@ -18,16 +18,16 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Where what was wished for is on this host.
+ * Maps the requested addresses to this host's interfaces.
  *
- * @param clients the interface where clients of each VIP come in
- * @param own this host's address for its peer; empty without one
- * @param gateways the backends' default gateways, with this host's address in the same network
- * @param sources the same for the source addresses that were named, other than VIPs
- * @param hairpins the VIPs whose clients come in by a link that has backends
+ * @param clients the client-facing interface of each VIP
+ * @param own this host's address towards its peer; empty without a peer
+ * @param gateways the backends' default gateways, each with this host's address in the same network
+ * @param sources the requested source addresses other than VIPs, each with this host's address in the same network
+ * @param hairpins the VIPs whose clients share a link with backends
  * @param routed the VIPs that have a backend behind a router
- * @param routerId with BGP, an address of this host, if possible of IPv4
- * @param towardsTargets with BGP, this host's addresses that the backends answer
+ * @param routerId with BGP, an address of this host, preferably IPv4
+ * @param towardsTargets with BGP, the addresses of this host that the backends reply to
  */
 record InterfacePlacement(
         Map<IpAddress, String> clients,
@@ -42,42 +42,42 @@ record InterfacePlacement(
     private static final int LINK_LOCAL_PREFIX = 64;
     private static final int POINT_TO_POINT_PREFIX = 31;
 
-    /** @throws SetupException if the host does not tell enough */
-    static InterfacePlacement of(SetupRequest wish, Network network) {
-        RequestConflicts.refuse(wish);
-        wish.vips().forEach(vip -> requireHostAddress(vip, network, Part.VIPS));
-        wish.gateways().forEach(gateway -> requireHostAddress(gateway, network, Part.GATEWAYS));
-        wish.targets().forEach(target -> requireHostAddress(target.address(), network, Part.TARGETS));
-        wish.peer().ifPresent(peer -> requireHostAddress(peer, network, Part.PEER));
+    /** @throws SetupException if the request does not fit this host's interfaces and routes */
+    static InterfacePlacement of(SetupRequest request, Network network) {
+        RequestConflicts.refuse(request);
+        request.vips().forEach(vip -> requireHostAddress(vip, network, Part.VIPS));
+        request.gateways().forEach(gateway -> requireHostAddress(gateway, network, Part.GATEWAYS));
+        request.targets().forEach(target -> requireHostAddress(target.address(), network, Part.TARGETS));
+        request.peer().ifPresent(peer -> requireHostAddress(peer, network, Part.PEER));
         Map<IpAddress, String> clients = new LinkedHashMap<>();
-        wish.vips().forEach(vip -> clients.put(vip, wish.clients().orElseGet(() -> clients(vip, network))));
+        request.vips().forEach(vip -> clients.put(vip, request.clients().orElseGet(() -> clients(vip, network))));
         clients.values().forEach(name -> requireAddress(name, network));
-        wish.targets().forEach(target -> requireBackend(target, wish, network));
-        Optional<IpAddress> own = wish.peer().map(peer -> own(peer, wish, network));
+        request.targets().forEach(target -> requireBackend(target, request, network));
+        Optional<IpAddress> own = request.peer().map(peer -> own(peer, request, network));
         Map<IpAddress, Held> gateways = new LinkedHashMap<>();
-        if (wish.peer().isPresent() && wish.mode() == Mode.NAT) {
-            families(wish).forEach(family -> requireGateway(family, wish));
-            wish.gateways().forEach(gateway -> gateways.put(gateway, beside(gateway, wish, network)));
+        if (request.peer().isPresent() && request.mode() == Mode.NAT) {
+            families(request).forEach(family -> requireGateway(family, request));
+            request.gateways().forEach(gateway -> gateways.put(gateway, beside(gateway, request, network)));
         }
-        RequestConflicts.refuseUseless(wish);
-        Set<IpAddress> hairpins = wish.vips().stream()
-                .filter(vip -> wish.mode() == Mode.NAT
-                        && targets(wish, vip.family())
+        RequestConflicts.refuseUseless(request);
+        Set<IpAddress> hairpins = request.vips().stream()
+                .filter(vip -> request.mode() == Mode.NAT
+                        && targets(request, vip.family())
                                 .anyMatch(target -> !isHere(target, network)
                                         && inNetworkOf(target.address(), network)
                                                 .filter(held ->
                                                         held.interfaceName().equals(clients.get(vip)))
                                                 .isPresent()))
                 .collect(Collectors.toSet());
-        if (wish.isPair() && wish.mode() == Mode.FULL_NAT) {
-            clients.forEach((vip, name) -> requireMovingSource(vip, name, wish, network));
+        if (request.isPair() && request.mode() == Mode.FULL_NAT) {
+            clients.forEach((vip, name) -> requireMovingSource(vip, name, request, network));
         }
-        Set<IpAddress> routed = wish.vips().stream()
-                .filter(vip -> targets(wish, vip.family())
+        Set<IpAddress> routed = request.vips().stream()
+                .filter(vip -> targets(request, vip.family())
                         .anyMatch(target -> target.zone().isEmpty()
                                 && inNetworkOf(target.address(), network).isEmpty()))
                 .collect(Collectors.toSet());
-        Optional<IpAddress> routerId = wish.peering()
+        Optional<IpAddress> routerId = request.peering()
                 .flatMap(peering ->
                         peering.routers().stream()
                                 .map(router -> besideRouter(router, network))
@@ -85,16 +85,16 @@ record InterfacePlacement(
                                 .toList()
                                 .stream()
                                 .findFirst());
-        List<IpAddress> towardsTargets = families(wish)
-                .flatMap(family -> targets(wish, family)
-                        .flatMap(target -> towards(target.address(), wish, network).stream())
+        List<IpAddress> towardsTargets = families(request)
+                .flatMap(family -> targets(request, family)
+                        .flatMap(target -> towards(target.address(), request, network).stream())
                         .limit(1))
                 .toList();
         return new InterfacePlacement(
                 clients,
                 own,
                 gateways,
-                sources(wish, own.filter(_ -> wish.isPair()), network),
+                sources(request, own.filter(_ -> request.isPair()), network),
                 hairpins,
                 routed,
                 routerId,
@@ -102,8 +102,8 @@ record InterfacePlacement(
     }
 
     /** All load balancers, in the same order on each. */
-    List<IpAddress> nodes(SetupRequest wish) {
-        return Stream.concat(own.stream(), wish.peers().stream()).sorted().toList();
+    List<IpAddress> nodes(SetupRequest request) {
+        return Stream.concat(own.stream(), request.peers().stream()).sorted().toList();
     }
 
     private static IpAddress besideRouter(IpAddress router, Network network) {
@@ -114,20 +114,20 @@ record InterfacePlacement(
                         + " is no neighbour of this host: name its address in one of this host's networks with --bgp"));
     }
 
-    private static Stream<Endpoint> targets(SetupRequest wish, Family family) {
-        return wish.targets().stream().filter(target -> target.address().family() == family);
+    private static Stream<Endpoint> targets(SetupRequest request, Family family) {
+        return request.targets().stream().filter(target -> target.address().family() == family);
     }
 
-    private static Map<IpAddress, Held> sources(SetupRequest wish, Optional<IpAddress> own, Network network) {
+    private static Map<IpAddress, Held> sources(SetupRequest request, Optional<IpAddress> own, Network network) {
         Map<IpAddress, Held> sources = new LinkedHashMap<>();
-        for (IpAddress source : wish.sources()) {
+        for (IpAddress source : request.sources()) {
             requireHostAddress(source, network, Part.TARGETS);
             if (own.equals(Optional.of(source))) {
                 throw new SetupException(
                         source
                                 + " stays with this host: --source-address is an address that moves between the load balancers");
             }
-            if (!wish.vips().contains(source)) {
+            if (!request.vips().contains(source)) {
                 sources.put(
                         source,
                         inNetworkOf(source, network)
@@ -138,10 +138,13 @@ record InterfacePlacement(
         return sources;
     }
 
-    /** The VIP serves as the source address of a pair, unless backends are reached by another interface than its own. */
-    private static void requireMovingSource(IpAddress vip, String clients, SetupRequest wish, Network network) {
-        targets(wish, vip.family())
-                .filter(_ -> wish.sources().stream().noneMatch(source -> source.family() == vip.family()))
+    /**
+     * A pair can use the VIP as its source address only if the backends are on the VIP's interface. Otherwise it needs
+     * another floating address.
+     */
+    private static void requireMovingSource(IpAddress vip, String clients, SetupRequest request, Network network) {
+        targets(request, vip.family())
+                .filter(_ -> request.sources().stream().noneMatch(source -> source.family() == vip.family()))
                 .filter(target -> !target.zone()
                         .or(() -> network.interfaceTo(target.address()))
                         .equals(Optional.of(clients)))
@@ -153,7 +156,7 @@ record InterfacePlacement(
                 });
     }
 
-    /** The first and the last address of an IPv4 network are no host's, unless it has no others (RFC 3021). */
+    /** Refuses the network and broadcast addresses of an IPv4 network, except in a /31 (RFC 3021). */
     private static void requireHostAddress(IpAddress address, Network network, Part part) {
         inNetworkOf(address, network)
                 .filter(held -> address.family() == Family.V4 && held.network().prefixLength() < POINT_TO_POINT_PREFIX)
@@ -178,10 +181,10 @@ record InterfacePlacement(
         }
     }
 
-    private static void requireBackend(Endpoint target, SetupRequest wish, Network network) {
+    private static void requireBackend(Endpoint target, SetupRequest request, Network network) {
         if (!isHere(target, network)) {
             requireRoute(target, network);
-        } else if (wish.peer().isPresent()) {
+        } else if (request.peer().isPresent()) {
             throw new SetupException(
                     "the backend " + target.address()
                             + " is this host, and would die with it: name those of a pair on other hosts",
@@ -210,12 +213,15 @@ record InterfacePlacement(
         }
     }
 
-    /** The families of VIPs, each once. */
-    private static Stream<Family> families(SetupRequest wish) {
-        return wish.vips().stream().map(IpAddress::family).distinct();
+    /** The distinct address families of the VIPs. */
+    private static Stream<Family> families(SetupRequest request) {
+        return request.vips().stream().map(IpAddress::family).distinct();
     }
 
-    /** The interface in whose network the VIP is; else that of the default route, by which routers send it here. */
+    /**
+     * The client-facing interface: the one whose network contains the VIP, or else the one that the route to the VIP
+     * uses.
+     */
     private static String clients(IpAddress vip, Network network) {
         return inNetworkOf(vip, network)
                 .or(() -> network.addresses().stream()
@@ -237,42 +243,45 @@ record InterfacePlacement(
                 .max(Comparator.comparing(held -> held.network().prefixLength()));
     }
 
-    /** The address that the peer sees; never one that moves. */
-    private static IpAddress own(IpAddress peer, SetupRequest wish, Network network) {
+    /** This host's fixed address towards the peer, never a floating one. */
+    private static IpAddress own(IpAddress peer, SetupRequest request, Network network) {
         if (network.addresses().stream().anyMatch(held -> held.address().equals(peer))) {
             throw new SetupException(
                     peer + " is an address of this host: --peer is the other load balancer's own address", Part.PEER);
         }
-        return towards(peer, wish, network)
+        return towards(peer, request, network)
                 .orElseThrow(() -> new SetupException(
                         "this host has no address of its own towards its peer " + peer
                                 + ": give its interface one, beside the VIPs",
                         Part.PEER));
     }
 
-    private static Optional<IpAddress> towards(IpAddress other, SetupRequest wish, Network network) {
+    private static Optional<IpAddress> towards(IpAddress other, SetupRequest request, Network network) {
         return network.addressTowards(
                 other,
-                Stream.concat(wish.vips().stream(), wish.gateways().stream()).toList());
+                Stream.concat(request.vips().stream(), request.gateways().stream()).toList());
     }
 
-    private static void requireGateway(Family family, SetupRequest wish) {
-        if (wish.gateways().stream().noneMatch(gateway -> gateway.family() == family)) {
-            Endpoint target = wish.targets().stream()
+    private static void requireGateway(Family family, SetupRequest request) {
+        if (request.gateways().stream().noneMatch(gateway -> gateway.family() == family)) {
+            Endpoint target = request.targets().stream()
                     .filter(wanted -> wanted.address().family() == family)
                     .findFirst()
                     .orElseThrow();
             throw new SetupException(
                     "a pair needs the address that " + target.scopedAddress()
-                            + " and its like have as their default gateway, because it moves with the VIPs: name it with --gateway, or leave the backends as they are with --mode full-nat",
+                            + " and the other backends have as their default gateway, because it moves with the VIPs: name it with --gateway, or leave the backends as they are with --mode full-nat",
                     Part.GATEWAYS);
         }
     }
 
-    /** Every interface has the network of link-local addresses: there the backends decide. */
-    private static Held beside(IpAddress gateway, SetupRequest wish, Network network) {
+    /**
+     * Finds the interface for a gateway address. A link-local gateway fits every interface, so it gets that of the
+     * backends.
+     */
+    private static Held beside(IpAddress gateway, SetupRequest request, Network network) {
         if (gateway.isLinkLocal()) {
-            return wish.targets().stream()
+            return request.targets().stream()
                     .filter(target -> target.address().family() == gateway.family())
                     .flatMap(target -> target.zone().or(() -> network.interfaceTo(target.address())).stream())
                     .findFirst()

@@ -15,8 +15,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The text of {@code keepalived.conf} for a wish with a peer. What is the same on all hosts comes from the example of the manual, up
- * to its VRRP instances.
+ * Generates {@code keepalived.conf} for a pair. Everything before the VRRP instances is copied from the manual's
+ * example.
  */
 final class KeepalivedDraft {
 
@@ -34,11 +34,11 @@ final class KeepalivedDraft {
 
     private KeepalivedDraft() {}
 
-    static String of(SetupRequest wish, InterfacePlacement place, Network network, boolean isShared) {
+    static String of(SetupRequest request, InterfacePlacement place, Network network, boolean isShared) {
         String hostName = word(network.hostName());
-        IpAddress peer = wish.peer().orElseThrow();
+        IpAddress peer = request.peer().orElseThrow();
         IpAddress own = place.own().orElseThrow();
-        // Both hosts may start together: then one of them must be first.
+        // The priorities differ, so that one host wins if both start at the same time.
         int priority = own.compareTo(peer) < 0 ? 254 : 253;
         Map<IpAddress, Place> vips = new LinkedHashMap<>();
         place.clients()
@@ -53,10 +53,10 @@ final class KeepalivedDraft {
                 .forEach((gateway, beside) -> gateways.put(
                         gateway,
                         new Place(beside.interfaceName(), beside.network().prefixLength())));
-        int clients = number(wish.vips().getFirst());
+        int clients = number(request.vips().getFirst());
 
         Optional<Unicast> unicast = network.addresses().stream()
-                .filter(held -> wish.unicast() && held.address().equals(own))
+                .filter(held -> request.unicast() && held.address().equals(own))
                 .findFirst()
                 .map(held -> new Unicast(held.interfaceName(), own, peer));
         String example = example();
@@ -66,7 +66,7 @@ final class KeepalivedDraft {
         String command = Stream.concat(vips.keySet().stream(), gateways.keySet().stream())
                 .map(IpAddress::toString)
                 .collect(Collectors.joining(" ", "\"/usr/bin/bash /usr/lib/weir/weir-vips ", "\""));
-        // keepalived takes no group of one instance, so without gateways the instance tracks weir_ready itself.
+        // keepalived refuses a sync group with one instance, so without gateways the instance tracks weir_ready itself.
         String tracked = (gateways.isEmpty() ? "        weir_ready\n" : "") + (isShared ? "        weir_vips\n" : "");
         String plain = instance("clients", clients, priority, vips, unicast);
         String first = (isShared ? FOLLOWER.formatted(command) : "") + plain.substring(0, plain.lastIndexOf('}'))
@@ -87,10 +87,10 @@ final class KeepalivedDraft {
                         "backends", backends == clients ? backends % 255 + 1 : backends, priority, gateways, unicast);
     }
 
-    /** Where an address is to be. */
+    /** The interface and prefix length with which keepalived adds an address. */
     private record Place(String interfaceName, int prefixLength) {}
 
-    /** The way of the adverts of all instances, because the peer is known by one address only. */
+    /** The unicast path of VRRP adverts. All instances share it, because only one address of the peer is known. */
     private record Unicast(String interfaceName, IpAddress own, IpAddress peer) {
 
         String lines() {
@@ -98,19 +98,22 @@ final class KeepalivedDraft {
         }
     }
 
-    /** keepalived ends words at blanks, and takes the rest of a line after # or ! for a comment. */
+    /** Makes a host name safe for keepalived, which splits words at blanks and starts comments at # and !. */
     private static String word(String hostName) {
         String word = hostName.replaceAll("[^A-Za-z0-9._-]+", "-");
         return word.isEmpty() ? "weir" : word;
     }
 
-    /** A number that both hosts find, and that other pairs in the same network seldom have. */
+    /**
+     * Derives the virtual router id from an address, so that both hosts agree and other pairs in the network rarely
+     * collide.
+     */
     private static int number(IpAddress address) {
         int last = address.bytes()[address.bytes().length - 1] & 0xff;
         return last == 0 ? 1 : last;
     }
 
-    /** An instance speaks one family; the addresses of the other one move with it. */
+    /** A VRRP instance has one address family. Addresses of the other family go into virtual_ipaddress_excluded. */
     private static String instance(
             String name, int number, int priority, Map<IpAddress, Place> addresses, Optional<Unicast> unicast) {
         Family family = unicast.map(way -> way.peer().family())

@@ -36,7 +36,11 @@ public interface Network {
                 .map(Held::address);
     }
 
-    /** @param network the address with the prefix of its link */
+    /**
+     * An address of this host.
+     *
+     * @param network the address with the prefix length of its link
+     */
     record Held(String interfaceName, IpAddress address, Cidr network) {
 
         /** Whether another host can have an address of this network. */

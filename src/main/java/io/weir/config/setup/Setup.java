@@ -11,42 +11,46 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The files for a wish, and what is left to do. */
+/** The configuration files and remaining steps for a setup request. */
 public final class Setup {
 
-    private final SetupRequest wish;
+    private final SetupRequest request;
     private final InterfacePlacement place;
     private final Network network;
     private final boolean isShared;
 
-    private Setup(SetupRequest wish, InterfacePlacement place, Network network, boolean isShared) {
+    private Setup(SetupRequest request, InterfacePlacement place, Network network, boolean isShared) {
         this.isShared = isShared;
-        this.wish = wish;
+        this.request = request;
         this.place = place;
         this.network = network;
     }
 
-    /** @throws SetupException if the host does not tell enough, or has no place for it */
-    public static Setup of(SetupRequest wish, Network network) {
-        return new Setup(wish, InterfacePlacement.of(wish, network), network, false);
+    /**
+     * Plans the setup.
+     *
+     * @throws SetupException if the request contradicts itself or does not fit this host
+     */
+    public static Setup of(SetupRequest request, Network network) {
+        return new Setup(request, InterfacePlacement.of(request, network), network, false);
     }
 
-    /** The same with revisions. */
+    /** Returns the same setup with revisions enabled. */
     public Setup shared() {
-        return new Setup(wish, place, network, true);
+        return new Setup(request, place, network, true);
     }
 
     public String configuration() {
-        return ConfigurationDraft.of(wish, place, isShared, options(place.nodes(wish)));
+        return ConfigurationDraft.of(request, place, isShared, options(place.nodes(request)));
     }
 
-    /** The file of a peer for this host. Only source addresses that stay with their host differ. */
+    /** Adapts a peer's configuration file to this host. Only the host-specific source addresses differ. */
     public String configuration(String ofPeer) {
-        String own = ConfigurationDraft.ownSources(wish, place).strip();
+        String own = ConfigurationDraft.ownSources(request, place).strip();
         return own.isEmpty() ? ofPeer : ofPeer.replaceFirst(":source-addresses \\[[^]]*]", own);
     }
 
-    /** The options that a file was written with, which name all nodes as peers. Empty for a file that was written by hand. */
+    /** The {@code weir setup} options that generated a file, with all nodes as peers. Empty for a hand-written file. */
     public static Optional<List<String>> optionsIn(String configuration) {
         return configuration
                 .lines()
@@ -58,14 +62,14 @@ public final class Setup {
                         .split(" ")));
     }
 
-    /** Empty unless it is for a pair. */
+    /** The text of {@code keepalived.conf}; empty unless the setup is for a pair. */
     public Optional<String> keepalived() {
-        return wish.peer().filter(_ -> wish.isPair()).map(_ -> KeepalivedDraft.of(wish, place, network, isShared));
+        return request.peer().filter(_ -> request.isPair()).map(_ -> KeepalivedDraft.of(request, place, network, isShared));
     }
 
-    /** Empty without routers. */
+    /** The text of {@code bird.conf}; empty without BGP. */
     public Optional<String> bird() {
-        return wish.peering()
+        return request.peering()
                 .map(peering -> BirdDraft.of(peering, place.routerId().orElseThrow()));
     }
 
@@ -93,9 +97,9 @@ public final class Setup {
 
     /** The addresses that a single node needs, with their interfaces. A pair has none, because keepalived moves its addresses. */
     private Stream<Map.Entry<IpAddress, String>> ownAddresses() {
-        Map<IpAddress, String> wanted = new LinkedHashMap<>(wish.peering().isPresent() ? Map.of() : place.clients());
+        Map<IpAddress, String> wanted = new LinkedHashMap<>(request.peering().isPresent() ? Map.of() : place.clients());
         place.sources().forEach((source, beside) -> wanted.put(source, beside.interfaceName()));
-        return wanted.entrySet().stream().filter(_ -> !wish.isPair());
+        return wanted.entrySet().stream().filter(_ -> !request.isPair());
     }
 
     private boolean isHeld(IpAddress address) {
@@ -114,31 +118,31 @@ public final class Setup {
     public Optional<String> optionsOfPeer() {
         return place.own()
                 .map(own -> options(
-                        Stream.concat(Stream.of(own), wish.peers().stream().skip(1))
+                        Stream.concat(Stream.of(own), request.peers().stream().skip(1))
                                 .toList()));
     }
 
     private String options(List<IpAddress> peers) {
         List<String> options = new ArrayList<>();
-        wish.vips().forEach(vip -> options.add("--vip " + vip));
-        wish.ports().forEach(port -> options.add("--port " + port));
-        if (wish.protocol() == Protocol.UDP) {
+        request.vips().forEach(vip -> options.add("--vip " + vip));
+        request.ports().forEach(port -> options.add("--port " + port));
+        if (request.protocol() == Protocol.UDP) {
             options.add("--udp");
         }
-        wish.targets().stream().map(Setup::text).forEach(target -> options.add("--target " + target));
-        wish.gateways().forEach(gateway -> options.add("--gateway " + gateway));
-        if (wish.mode() != Mode.NAT) {
-            options.add(wish.mode() == Mode.DSR ? "--mode dsr" : "--mode full-nat");
+        request.targets().stream().map(Setup::text).forEach(target -> options.add("--target " + target));
+        request.gateways().forEach(gateway -> options.add("--gateway " + gateway));
+        if (request.mode() != Mode.NAT) {
+            options.add(request.mode() == Mode.DSR ? "--mode dsr" : "--mode full-nat");
         }
-        wish.sources().stream().filter(_ -> wish.isPair()).forEach(source -> options.add("--source-address " + source));
-        options.add("--name " + wish.name());
+        request.sources().stream().filter(_ -> request.isPair()).forEach(source -> options.add("--source-address " + source));
+        options.add("--name " + request.name());
         peers.forEach(peer -> options.add("--peer " + peer));
-        wish.peering().ifPresent(peering -> {
+        request.peering().ifPresent(peering -> {
             peering.routers().forEach(router -> options.add("--bgp " + router));
             options.add("--as " + peering.as());
             peering.routerAs().ifPresent(as -> options.add("--router-as " + as));
         });
-        if (wish.unicast()) {
+        if (request.unicast()) {
             options.add("--unicast");
         }
         if (isShared) {
@@ -147,14 +151,14 @@ public final class Setup {
         return String.join(" ", options);
     }
 
-    /** As a word of a shell, which takes brackets for a pattern. */
+    /** Formats a target as a shell word. Brackets need quotes, or the shell treats them as a glob. */
     private static String text(Endpoint target) {
         String text = target.hasPort() ? target.toString() : target.scopedAddress();
         return text.startsWith("[") ? "'" + text + "'" : text;
     }
 
-    /** The peer's own address, as commands take it. */
+    /** The peer's fixed address; empty for a single node. */
     public Optional<IpAddress> peer() {
-        return wish.peer();
+        return request.peer();
     }
 }

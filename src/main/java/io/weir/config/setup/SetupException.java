@@ -3,7 +3,7 @@ package io.weir.config.setup;
 import io.weir.config.setup.SetupRequest.Part;
 import java.util.List;
 
-/** A wish that cannot be fulfilled on this host. The message is one line that says why, and what to do. */
+/** A setup request that cannot be fulfilled on this host. The message is one line with the reason and the fix. */
 public final class SetupException extends RuntimeException {
 
     private static final long serialVersionUID = 1;
@@ -15,7 +15,7 @@ public final class SetupException extends RuntimeException {
         this.parts = List.of(parts);
     }
 
-    /** The parts of the wish of which one has to change, the likeliest first. */
+    /** The parts of the request that may need to change, the most likely one first. */
     public List<Part> parts() {
         return parts;
     }

@@ -9,17 +9,17 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * What a load balancer is to serve, and with whom. What is named twice counts once.
+ * The input of {@code weir setup}. Duplicates in lists are removed.
  *
- * @param name of the service
+ * @param name the name of the service
  * @param vips the addresses that clients use, at least one
  * @param ports single ports and ranges, as in {@code 443} and {@code 10000-10100}
- * @param clients the interface where clients come in; empty to find it
- * @param peer the other load balancer's own address; empty without one
- * @param gateways what the backends have as their default gateway: it moves with the VIPs. Needed with a peer in NAT
- * @param unicast whether VRRP goes to the peer's address, and not to a multicast group
- * @param sources the source addresses in full NAT; empty to choose them
- * @param peering if routers spread the VIPs over the load balancers; empty for one alone or a pair
+ * @param clients the client-facing interface; empty to detect it
+ * @param peer the other load balancer's own address; empty for a single node
+ * @param gateways the backends' default gateways, which move with the VIPs; required for a pair in NAT mode
+ * @param unicast whether VRRP uses unicast instead of multicast
+ * @param sources the source addresses in full NAT; empty to choose them automatically
+ * @param peering the BGP settings; empty for a single node or a pair
  */
 public record SetupRequest(
         String name,
@@ -36,9 +36,11 @@ public record SetupRequest(
         Optional<Peering> peering) {
 
     /**
+     * The BGP settings.
+     *
      * @param routers this host's BGP neighbours
-     * @param as the number of this host's autonomous system
-     * @param routerAs that of the routers; empty for any other
+     * @param as this host's AS number
+     * @param routerAs the routers' AS number; empty to accept any other AS
      * @param morePeers the load balancers besides this host and its peer
      */
     public record Peering(List<IpAddress> routers, long as, Optional<Long> routerAs, List<IpAddress> morePeers) {}
@@ -55,7 +57,7 @@ public record SetupRequest(
                 .toList();
     }
 
-    /** The parts of a wish that can be asked for, in the order of the questions. */
+    /** The parts of a request that the interactive setup asks for, in the order of the questions. */
     public enum Part {
         VIPS,
         PORTS,

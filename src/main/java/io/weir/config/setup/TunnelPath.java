@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  */
 public record TunnelPath(List<Cidr> senders, int mtu) {
 
-    /** A larger MTU of this host's link does not prove that the links behind it have one too. */
+    /** The upper limit, because a larger MTU on this host's link does not prove that the whole path supports it. */
     private static final int ETHERNET_MTU = 1500;
 
     /**

@@ -72,7 +72,7 @@ final class TunnelRules {
         return chain(family + "_" + name, hook("input"), List.of(tunnel + " jump senders", tunnel + " counter drop"));
     }
 
-    /** The kernel never raises an MSS by this rule. */
+    /** Clamps the MSS to fit the tunnel. This rule only ever lowers an MSS. */
     private static String clamp(IpAddress vip, BackendDraft draft) {
         int outerHeaders = headerBytes(draft.tunnels().contains(Family.V6) ? Family.V6 : Family.V4)
                 + (draft.directReturn().guePort() == 0 ? 0 : UDP_HEADER);

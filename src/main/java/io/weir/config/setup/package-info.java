@@ -1,2 +1,4 @@
-/** The files of a load balancer, or of one of a pair, made from a few answers and from what the host itself tells. */
+/**
+ * Generates the configuration files of a load balancer from a few answers and from the host's interfaces and routes.
+ */
 package io.weir.config.setup;

@@ -77,7 +77,7 @@ Table master4:
                     .singleElement()
                     .extracting(Outage::text)
                     .asString()
-                    .startsWith("BIRD tells no router of the VIP 192.0.2.10");
+                    .startsWith("BIRD does not announce the VIP 192.0.2.10");
         }
     }
 }
