@@ -30,7 +30,7 @@ public final class ConfigException extends RuntimeException {
                         .toList());
     }
 
-    /** In the order of the file. */
+    /** The errors, in the order of the file. */
     public List<ConfigError> errors() {
         return errors;
     }

@@ -39,7 +39,7 @@ import java.util.stream.Stream;
 /** A valid configuration with the line numbers of its file. */
 public final class ConfigFile {
 
-    /** The maximum size of a configuration file. */
+    /** The maximum size of a configuration file, in bytes. */
     public static final int MAX_BYTES = FileText.MAX_BYTES;
 
     private static final String ALLOWED = "a configuration is a map {:proxies [{…}] :settings {…}}";

@@ -7,10 +7,10 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * A test of a connection, with the keys by which a {@link RuleList} can look it up.
+ * A predicate on connections, with the keys under which a {@link RuleList} indexes it.
  *
- * @param keySets a connection can pass only if it has a key of each of these sets. A key is a prefix that contains the client, a
- *     server name, or {@code *.domain} for all names below a domain
+ * @param keySets a connection can match only if it has at least one key from each set. A key is a prefix that contains
+ *     the client, a server name, or {@code *.domain} for all names below a domain
  */
 record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
 

@@ -7,17 +7,17 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Stands for all connections that no rule tells apart.
+ * A class of connections that all rules treat alike.
  *
- * @param clients those of this prefix that are in no more specific one of the rules
- * @param name the server name of TLS, or {@code *.domain} for those below a domain that no rule names
+ * @param clients a prefix, excluding the more specific prefixes that rules mention
+ * @param name the TLS server name, or {@code *.domain} for the names below a domain that no rule mentions
  */
 record Connection(ImportedListener listener, Cidr clients, String name) {
 
     static final String NO_HELLO = "";
     static final String OTHER_NAME = "?";
 
-    /** The most specific of these prefixes that has its client. */
+    /** The most specific of the prefixes that contains this connection's clients. */
     Optional<Cidr> within(Set<Cidr> prefixes) {
         return MatchKeys.enclosing(clients, clients.prefixLength(), prefixes);
     }

@@ -29,7 +29,7 @@ public enum Dialect {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** The one that has most typical lines in a text. */
+    /** Detects the dialect by counting the lines that are typical of each one. */
     static Optional<Dialect> of(List<String> text) {
         List<String> lines = text.stream()
                 .map(line -> line.substring(0, Math.min(MAX_LINE, (line + "#").indexOf('#')))

@@ -11,10 +11,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A change in who is served that the import has reported, in a form that a program can compare with its observations.
+ * A reported change in behavior, in a form that a test can compare with its observations.
  *
- * @param line the number of the line that was reported
- * @param ports the listeners' ports that it applies to; empty for all
+ * @param line the number of the reported line
+ * @param ports the affected listener ports; empty for all
  */
 public record Difference(Effect effect, int line, Set<PortRange> ports) {
 
@@ -29,11 +29,11 @@ public record Difference(Effect effect, int line, Set<PortRange> ports) {
         IPV6_CLIENTS,
         /** Programs on the balancer are not served. */
         LOCAL_CLIENTS,
-        /** Server names that a pattern only partly spells take another route. */
+        /** Server names that a pattern matches only in part take a different route. */
         LONGER_NAMES,
         /** Clients are treated differently while a server is down. */
         SERVER_DOWN,
-        /** The line breaks, so nothing is promised. */
+        /** The line could not be converted, so any behavior may differ. */
         ANYTHING;
 
         static Effect clientsOf(IpAddress.Family family) {
@@ -49,7 +49,7 @@ public record Difference(Effect effect, int line, Set<PortRange> ports) {
 
     static Difference of(Effect effect, Directive about, Collection<Draft.Service> services) {
         Set<PortRange> ports = new HashSet<>();
-        // Listeners that were left out are in no service.
+        // Read the ports from the directives first, because skipped listeners are not part of any service.
         tree(about)
                 .filter(line -> List.of("bind", "listen").contains(line.keyword()))
                 .flatMap(line -> line.from(1).stream().limit(2))

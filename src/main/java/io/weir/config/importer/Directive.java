@@ -7,7 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A keyword with its values, and perhaps a block of further directives. All three programs' files are trees of these. */
+/**
+ * A keyword with its values and an optional block of nested directives. The files of all three programs are parsed into
+ * these.
+ */
 public final class Directive {
 
     private static final int EXCERPT = 70;
@@ -16,7 +19,7 @@ public final class Directive {
     public final List<String> words;
     public final List<Directive> block = new ArrayList<>();
 
-    /** @param words at least one */
+    /** @param words the keyword, followed by its values */
     Directive(Line line, List<String> words) {
         this.line = line;
         this.words = List.copyOf(words);
@@ -88,7 +91,7 @@ public final class Directive {
         return new InvalidInput(line, cause);
     }
 
-    /** Its beginning, by which a reader finds it again. */
+    /** The start of the directive, to identify it in messages. */
     String excerpt() {
         String text = String.join(" ", words);
         return text.codePointCount(0, text.length()) <= EXCERPT

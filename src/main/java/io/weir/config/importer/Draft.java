@@ -16,15 +16,15 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Weir's file while it is being made. */
+/** The Weir configuration that an import is building. */
 final class Draft {
 
     /**
-     * A proxy.
+     * A future proxy.
      *
-     * @param listeners each of their addresses with each of their ports and protocols
-     * @param options keys that the pools do not decide
-     * @param files lists of clients that the proxy may name instead of copying them
+     * @param listeners every combination of the proxy's addresses, ports and protocols
+     * @param options the proxy keys that do not come from its pools
+     * @param files the prefix files that the proxy can refer to instead of copying their entries
      */
     record Service(
             Directive origin,
@@ -37,12 +37,12 @@ final class Draft {
     final Remarks remarks = new Remarks();
     final InputFiles files = new InputFiles();
     final List<Service> services = new ArrayList<>();
-    /** The values are EDN. */
+    /** The settings, with their values as EDN. */
     final Map<String, String> settings = new LinkedHashMap<>();
-    /** The name of each command line. */
+    /** The name under {@code :commands} of each command line. */
     final Map<List<String>, String> commands = new LinkedHashMap<>();
 
-    /** Whether nginx may also serve HTTP, so that it must go on running. */
+    /** Whether nginx may also serve HTTP, so that it must keep running. */
     boolean mayHaveSites;
 
     private final Map<String, Integer> serviceNames = new HashMap<>();
@@ -112,7 +112,10 @@ final class Draft {
         }
     }
 
-    /** A proxy listens on every combination of its addresses, ports and protocols, so it must not get listeners that lack one. */
+    /**
+     * Splits listeners into proxies. A proxy listens on every combination of its addresses, ports and protocols, so
+     * each group must be such a full product.
+     */
     private static Collection<List<ImportedListener>> listenerGroups(
             List<ImportedListener> listeners, Routing routing) {
         boolean mapsPorts = routing.pools().stream()
@@ -148,15 +151,15 @@ final class Draft {
         return merged.values();
     }
 
-    /** Names a command line in the settings, and returns that name as EDN. */
+    /** Registers a command line under {@code :commands}, and returns its name as EDN. */
     String command(Directive origin, String name, List<String> words) {
         remarks.differs(
                 origin,
-                "it runs as the user weir, without root's rights and with a read-only file system; try it so, and change it if it needs more");
+                "it runs as the user weir, without root's rights and with a read-only file system; test it that way, and change it if it needs more");
         return Forms.string(commands.computeIfAbsent(words, _ -> Forms.unique(name, commandNames)));
     }
 
-    /** The times and counts of a check, within Weir's ranges. */
+    /** The interval, timeout and thresholds of a health check, clamped to Weir's limits. */
     Map<String, String> timing(Directive origin, long intervalMs, long timeoutMs, int rise, int fall) {
         long interval = Math.clamp(intervalMs, 1000, 300_000);
         long timeout = Math.clamp(timeoutMs, 100, 60_000);
@@ -167,7 +170,7 @@ final class Draft {
                             .formatted(interval, timeout));
         }
         if (rise > 10 || fall > 10) {
-            remarks.differs(origin, "at most 10 checks in a row decide; lengthen :interval-ms for more patience");
+            remarks.differs(origin, "at most 10 checks in a row decide; lengthen :interval-ms to tolerate longer failures");
         }
         settings.putIfAbsent("recovery-step-sec", "0");
         Map<String, String> timing = new LinkedHashMap<>();
@@ -178,14 +181,14 @@ final class Draft {
         return timing;
     }
 
-    /** A recovered target has its whole weight after three steps. */
+    /** Converts a slow-start time. Weir reaches the full weight after three steps. */
     void slowStart(Directive origin, long millis) {
         settings.put("recovery-step-sec", String.valueOf(Math.min(millis / 3000, 3600)));
         remarks.differs(
-                origin, "in Weir a slow start has three steps and holds for all proxies; see :recovery-step-sec");
+                origin, "in Weir a slow start has three steps and applies to all proxies; see :recovery-step-sec");
     }
 
-    /** Within the range of Weir's timeouts. */
+    /** Converts a timeout to seconds, clamped to Weir's limits. */
     static String seconds(long millis) {
         return String.valueOf(Math.clamp(Math.ceilDiv(millis, 1000), 1, ProxyOption.MAX_TIMEOUT_SECONDS));
     }

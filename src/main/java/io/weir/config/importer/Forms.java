@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Writes values as EDN. Whatever the input says stays inside its string or comment. */
+/** Formats values as EDN. Input is escaped, so that it cannot break out of its string or comment. */
 final class Forms {
 
     private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}\\p{Cs}]");
@@ -26,7 +26,10 @@ final class Forms {
                 + '"';
     }
 
-    /** What a check sends or expects. Each character of the text stands for a byte. */
+    /**
+     * Formats a check's payload, as a string if it is printable and otherwise as hex. Each character stands for one
+     * byte.
+     */
     static String payload(String text) {
         return text.chars().allMatch(c -> (c >= ' ' && c <= '~') || c == '\r' || c == '\n' || c == '\t')
                 ? string(text)
@@ -58,7 +61,7 @@ final class Forms {
         return values.stream().map(value -> range(value.toString())).collect(Collectors.joining(" ", "[", "]"));
     }
 
-    /** @param entries the values are EDN already */
+    /** @param entries the keys, with their values already as EDN */
     static String map(Map<String, String> entries) {
         return entries.entrySet().stream()
                 .map(entry -> ":" + entry.getKey() + " " + entry.getValue())
@@ -74,10 +77,10 @@ final class Forms {
         return text;
     }
 
-    /** A name as Weir allows it, which is not yet among those that are taken. */
-    static String unique(String wish, Map<String, Integer> taken) {
+    /** Converts a name to one that Weir accepts, and makes it unique among the taken ones. */
+    static String unique(String wanted, Map<String, Integer> taken) {
         StringBuilder allowed = new StringBuilder();
-        wish.chars()
+        wanted.chars()
                 .limit(MAX_NAME)
                 .forEach(c -> allowed.append(
                         c < 128 && (Character.isLetterOrDigit(c) || c == '.' || c == '_') ? (char) c : '-'));
@@ -89,7 +92,7 @@ final class Forms {
         return name;
     }
 
-    /** One word for a shell. */
+    /** Quotes a word for the shell if necessary. */
     static String quoted(String word) {
         return Patterns.matches(word, "[\\w./:=@%+,-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
     }

@@ -17,10 +17,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** The health check of a backend of HAProxy. */
+/** Converts the health check of an HAProxy backend. */
 final class HaproxyCheck {
 
-    /** An anonymous bind of LDAPv3, and the end of the answer that says "success". */
+    /** An anonymous LDAPv3 bind request, and the result code "success" of its response. */
     private static final String LDAP_BIND = "300c020101600702010304008000";
 
     private static final String LDAP_SUCCESS = "0a0100";
@@ -28,7 +28,7 @@ final class HaproxyCheck {
     private final Draft draft;
     private final Remarks remarks;
     private final List<Directive> rules = new ArrayList<>();
-    /** Of several options that name a kind of check, the last one holds. */
+    /** The option that selects the kind of check. If there are several, the last one wins. */
     private Optional<Directive> kind = Optional.empty();
 
     private Optional<Directive> connectRule = Optional.empty();
@@ -51,7 +51,7 @@ final class HaproxyCheck {
         return true;
     }
 
-    /** The keys of a server's check; none if it has none. */
+    /** The keys of a server's health check; empty if it is not checked. */
     Map<String, String> of(Server server, Map<String, String> options, Map<String, Long> timeouts) {
         Directive line = server.origin;
         if (options.containsKey("track")) {
@@ -96,8 +96,9 @@ final class HaproxyCheck {
     }
 
     /**
-     * Without a timeout for the answer, the whole check may take the interval. That timeout begins when the connection is established, so
-     * connecting gets what is left of the interval, and a check that only connects never uses it.
+     * Converts HAProxy's timeouts to one total timeout. Without "timeout check", a check may take the whole interval.
+     * "timeout check" starts after the connection is established, so the connect time is added, and a connect-only
+     * check ignores it.
      */
     private static long timeout(Map<String, String> keys, long interval, Map<String, Long> timeouts) {
         Long answer = timeouts.get("check");
@@ -111,7 +112,10 @@ final class HaproxyCheck {
                 : Math.max(answer, Math.min(answer + timeouts.getOrDefault("connect", 0L), Math.min(interval, 60_000)));
     }
 
-    /** HAProxy's check inherits the server's header only without a port or addr of its own; Weir's does on any served port. */
+    /**
+     * Sets :proxy-protocol where the defaults differ. HAProxy's check inherits the server's PROXY header only if it has
+     * no port or addr of its own, whereas Weir's inherits it on any served port.
+     */
     private void proxyHeader(Server server, Map<String, String> options, Map<String, String> keys) {
         boolean hasHeader = options.containsKey("send-proxy") || options.containsKey("send-proxy-v2");
         boolean byServer = options.containsKey("check-send-proxy")
@@ -162,7 +166,7 @@ final class HaproxyCheck {
         return keys;
     }
 
-    /** The program gets the arguments and the chief variables that HAProxy gives it. */
+    /** Wraps an external check in a shell that passes HAProxy's arguments and main environment variables. */
     private void external(Directive rule, Map<String, String> keys) {
         keys.put(
                 "command",
@@ -183,7 +187,7 @@ final class HaproxyCheck {
         keys.put("method", Forms.string(option.words.size() > 3 ? option.word(2).toUpperCase(Locale.ROOT) : "OPTIONS"));
         keys.put("path", path(option.wordOr(option.words.size() > 3 ? 3 : 2, "/")));
         keys.put("expected-codes", "[\"200-399\"]");
-        // Before version 2.2, headers were smuggled in behind the version.
+        // Before HAProxy 2.2, headers were appended to the HTTP version argument.
         String.join(" ", option.from(4))
                 .lines()
                 .skip(1)
@@ -254,7 +258,7 @@ final class HaproxyCheck {
         }
     }
 
-    /** What is expected and its value, without the options before them. */
+    /** The match type and the pattern of an expect rule, without the options before them. */
     private static List<String> expectation(Directive rule) {
         int at = 2;
         while (Patterns.matches(
@@ -278,7 +282,7 @@ final class HaproxyCheck {
             keys.put(
                     "expect",
                     what.equals("string") ? Forms.payload(expected.getLast()) : Forms.regex(expected.getLast()));
-            if (!isFurther) { // HAProxy then looks at the body alone.
+            if (!isFurther) { // HAProxy then ignores the status.
                 keys.put("expected-codes", "[\"200-599\"]");
             }
         } else {

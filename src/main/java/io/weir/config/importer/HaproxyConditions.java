@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** HAProxy's ACLs and the conditions made of them, as far as they ask for the client, the listener or the server name of TLS. */
+/** Converts HAProxy's ACLs and conditions that test the client address, the listener or the TLS server name. */
 final class HaproxyConditions {
 
     private static final Pattern SERVER_NAME = Pattern.compile("req[._]ssl_sni(,lower)?");
@@ -23,22 +23,27 @@ final class HaproxyConditions {
     final MatchKeys matchKeys = new MatchKeys();
 
     private final Draft draft;
-    /** An ACL is understood only when a rule uses it, because one that no rule uses loses nothing. */
+    /** ACLs are parsed only when a rule uses them, so that an unsupported but unused ACL is not reported. */
     private final Map<String, List<Directive>> declared = new HashMap<>();
 
-    private final Map<String, Condition> understood = new HashMap<>();
+    private final Map<String, Condition> parsed = new HashMap<>();
 
     HaproxyConditions(Draft draft) {
         this.draft = draft;
     }
 
-    /** A line of an ACL also counts for the rules above it, so all are declared before the first rule is read. */
+    /**
+     * Declares an ACL line. It also applies to earlier rules, so all lines are declared before the first rule is read.
+     */
     void declare(Directive acl) {
         acl.word(2);
         declared.computeIfAbsent(acl.word(1), _ -> new ArrayList<>()).add(acl);
     }
 
-    /** The condition that begins with {@code if} or {@code unless} at a word of a rule. A rule that ends before always holds. */
+    /**
+     * Parses the condition that starts with {@code if} or {@code unless} at word {@code start}. A rule without one
+     * always matches.
+     */
     Condition of(Directive rule, int start) {
         if (start >= rule.words.size()) {
             return Condition.of(_ -> true);
@@ -73,7 +78,7 @@ final class HaproxyConditions {
     private Condition named(Directive rule, String name) {
         List<Directive> lines = declared.get(name);
         if (lines != null && lines.getFirst().line.number() < rule.line.number()) {
-            return understood.computeIfAbsent(
+            return parsed.computeIfAbsent(
                     name,
                     _ -> Condition.any(
                             lines.stream().map(acl -> test(acl, acl.from(2))).toList()));
@@ -98,7 +103,7 @@ final class HaproxyConditions {
                                 + what + " (line " + origin.line.number() + "); leave this service where it is");
     }
 
-    /** @param words what is fetched, then flags, then patterns */
+    /** @param words the fetch method, then flags, then patterns */
     private Condition test(Directive origin, List<String> words) {
         String fetch = words.getFirst();
         String method = "";
@@ -171,7 +176,10 @@ final class HaproxyConditions {
         return Condition.any(names);
     }
 
-    /** In place of a missing list stands an address that no client has, so that the proxy is written and its list can be filled in. */
+    /**
+     * Reads a list of clients. A missing file is replaced by the placeholder 0.0.0.0, so that the proxy is still
+     * written and can be completed by hand.
+     */
     private List<String> clients(Directive origin, String name) {
         try {
             List<String> clients = patterns(origin, name);
@@ -196,7 +204,7 @@ final class HaproxyConditions {
         try {
             matchKeys.files.put(path, patterns.stream().map(Cidr::parse).collect(Collectors.toSet()));
         } catch (IllegalArgumentException otherFormat) {
-            // Weir could not read this file, so its entries are copied.
+            // Weir cannot read this format, so the entries are copied instead.
         }
         draft.remarks.differs(
                 origin, "unless the proxy names " + path + " as a :file, its entries are copied and do not follow it");

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** The sections of HAProxy's file: which defaults each one inherits, and which frontends become proxies. */
+/** Converts the sections of an HAProxy file: resolves inherited defaults, and turns frontends into proxies. */
 final class HaproxyFile {
 
     private static final Pattern OF_THE_PROCESS = Pattern.compile("""
@@ -26,7 +26,7 @@ final class HaproxyFile {
     private final Draft draft;
     private final Remarks remarks;
     private final List<Directive> sections;
-    /** The directives of each section, after those of its defaults. */
+    /** The directives of each section, preceded by those that it inherits from its defaults. */
     private final Map<Directive, List<Directive>> effective = new HashMap<>();
 
     private final Map<String, Directive> backends = new LinkedHashMap<>();
@@ -94,7 +94,9 @@ final class HaproxyFile {
         }
     }
 
-    /** The empty name stands for the latest defaults. */
+    /**
+     * Prepends a section's defaults. The empty name in {@code defaults} stands for the most recent defaults section.
+     */
     private void inherit(Directive section, Map<String, List<Directive>> defaults) {
         boolean isDefaults = section.keyword().equals("defaults");
         int from = section.words.lastIndexOf("from");
@@ -118,7 +120,10 @@ final class HaproxyFile {
         effective.put(section, all);
     }
 
-    /** Other hosts may decide by a monitor page whether this one gets clients. */
+    /**
+     * Reports a section that only serves HAProxy's own pages. A monitor page needs a remark, because other hosts may
+     * poll it to route clients.
+     */
     private void ownPage(Directive section) {
         if (!section.keyword().equals("backend")) {
             remarks.affects(section, Effect.OWN_PAGE);
@@ -131,20 +136,20 @@ final class HaproxyFile {
                         () -> remarks.meaningless(section));
     }
 
-    /** Whether a directive answers clients with something else than HAProxy's own pages. */
+    /** Whether a directive serves clients anything other than HAProxy's own pages. */
     private static boolean servesClients(Directive line, Set<String> ownPaths) {
         int action = line.keyword().equals("http-request") ? 1 : 0;
         return switch (line.wordOr(action, "")) {
             case "server", "server-template", "dispatch" -> true;
             case "redirect" -> !ownPaths.contains(line.wordOr(action + 2, ""));
-            // A bare error status only closes the paths beside the pages.
+            // A bare 4xx status only rejects the other paths of a statistics section.
             case "return" ->
                 !line.wordOr(2, "").equals("status") || !line.wordOr(3, "").startsWith("4");
             default -> false;
         };
     }
 
-    /** Whether a section only serves pages of HAProxy's own. */
+    /** Whether a section only serves HAProxy's own pages: statistics, metrics or a monitor page. */
     private boolean isStatistics(Directive section, int depth) {
         List<Directive> all = effective.getOrDefault(section, List.of());
         Set<String> ownPaths = new HashSet<>(Set.of("/metrics", "/haproxy?stats"));
@@ -169,7 +174,7 @@ final class HaproxyFile {
                         .allMatch(backend -> backend != null && isStatistics(backend, 1));
     }
 
-    /** Entered before it is read, because a listen section may name itself. */
+    /** Returns the converted section. It is cached before it is read, because a listen section may refer to itself. */
     private HaproxySection section(Directive section) {
         HaproxySection known = read.get(section);
         if (known == null) {

@@ -12,7 +12,7 @@ import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The servers of a backend of HAProxy, and how it chooses among them. */
+/** Converts the servers and the balancing settings of an HAProxy backend. */
 final class HaproxyPool {
 
     /** The options of a server that are followed by a value. */
@@ -26,7 +26,7 @@ final class HaproxyPool {
             id guid maxqueue minconn resolvers resolve-prefer resolve-opts resolve-net init-state pool-max-conn pool-purge-delay pool-low-conn
             max-reuse tcp-ut cookie sni verifyhost crt alpn check-alpn check-proto ciphers ciphersuites ssl-min-ver ssl-max-ver agent-port
             agent-inter agent-send agent-addr on-error error-limit tfo enabled stick non-stick""");
-    /** Those that {@link HaproxyCheck} or this class reads. */
+    /** The server options that this class or {@link HaproxyCheck} converts. */
     private static final Set<String> CARRIED = Remarks.keywords("""
             weight maxconn backup check inter rise fall port addr check-ssl check-sni check-send-proxy verify ca-file send-proxy send-proxy-v2 source usesrc
             on-marked-down track init-addr""");
@@ -52,7 +52,7 @@ final class HaproxyPool {
         this.check = new HaproxyCheck(draft);
     }
 
-    /** Returns whether the directive is about the servers. */
+    /** Reads a directive about servers. Returns false for any other directive. */
     boolean take(Directive line) {
         switch (line.keyword()) {
             case "server" -> server(line, line.word(1), 2);
@@ -74,7 +74,7 @@ final class HaproxyPool {
         return true;
     }
 
-    /** Returns whether the option is about the servers. */
+    /** Reads an option about servers. Returns false for any other option. */
     boolean option(Directive line, String name, boolean isOn) {
         switch (name) {
             case "redispatch" -> redispatches = isOn && !line.wordOr(2, "").equals("0");
@@ -94,7 +94,7 @@ final class HaproxyPool {
         } else if (Patterns.matches(line.word(2), "(re[qs]\\.)?payload_lv\\(43,1\\)")) {
             remarks.differs(
                     line,
-                    "a resumed TLS session may go to another server, which then makes a whole handshake; set :session-persistence true to avoid that");
+                    "a resumed TLS session may go to another server, which then needs a full handshake; set :session-persistence true to avoid that");
         } else if (line.word(2).equals("dst")) {
             remarks.breaks(
                     line, "this keeps all clients on one server; make the others :backup, and set :failback false");
@@ -194,7 +194,7 @@ final class HaproxyPool {
         }
     }
 
-    /** Called after the last directive, because most of them also hold for the servers above them. */
+    /** Called after the last directive, because most directives also apply to the servers above them. */
     void finish(Map<String, Long> timeouts, boolean isHttp) {
         pool.options.put("mode", ":full-nat");
         servers.forEach((server, options) ->
@@ -233,7 +233,7 @@ final class HaproxyPool {
         }
     }
 
-    /** Sets a key that HAProxy has for each server, and Weir for all of them. An empty value leaves the key out. */
+    /** Sets a key that is per server in HAProxy but per proxy in Weir. An empty value omits the key. */
     private void ofAll(String key, Function<Map<String, String>, String> value) {
         String first = servers.values().stream().findFirst().map(value).orElse("");
         servers.forEach((server, options) -> {
@@ -310,7 +310,7 @@ final class HaproxyPool {
         return pool;
     }
 
-    /** One of the servers as a pool of its own. */
+    /** A pool with only the named server, for use-server rules. */
     Optional<Pool> alone(String name) {
         return alone.computeIfAbsent(
                 name,

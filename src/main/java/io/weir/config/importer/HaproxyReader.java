@@ -27,7 +27,7 @@ final class HaproxyReader {
             "\\$(?:(?<bare>[A-Za-z_]\\w*)|\\{(?<name>\\.?\\w+)(?<words>\\[\\*])?(?:-(?<fallback>[^}]*))?})");
     private static final Pattern PREDICATE =
             Pattern.compile("(?<not>!?)\\s*(?<name>\\w+)(?:\\((?<arguments>[^()]*)\\))?");
-    /** Variables in these change no service. */
+    /** An unset variable in these directives does not affect any service. */
     private static final Set<String> WITHOUT_EFFECT =
             Remarks.keywords("log log-format stats user group chroot pidfile description node");
 
@@ -240,7 +240,7 @@ final class HaproxyReader {
         return variable.end();
     }
 
-    /** A time in milliseconds, which is also the unit of a bare number. */
+    /** Parses a time to milliseconds. A number without a unit is in milliseconds. */
     static long millis(Directive origin, String time) {
         String unit = Patterns.without(time, "^[0-9]{1,12}");
         int known = List.of("us", "", "ms", "s", "m", "h", "d").indexOf(unit);

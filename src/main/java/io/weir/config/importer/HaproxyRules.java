@@ -12,13 +12,13 @@ import java.util.stream.Stream;
 /** The rules of one section of HAProxy that refuse a connection or choose its backend or server. */
 final class HaproxyRules {
 
-    /** HAProxy runs these lists one after the other, and an accept ends only its own. */
+    /** The access rules by phase. HAProxy runs the phases in turn, and an accept ends only its own phase. */
     private final Map<String, RuleList<Boolean>> refusals = new LinkedHashMap<>();
 
     private final RuleList<Directive> backends = new RuleList<>();
     private final RuleList<String> servers = new RuleList<>();
 
-    /** By list, the accepts whose conditions Weir cannot decide. They matter only if a refusal follows. */
+    /** By phase, the accept rules whose conditions Weir cannot evaluate. They matter only if a reject rule follows. */
     private final Map<String, Map<Directive, String>> undecided = new LinkedHashMap<>();
 
     private final Remarks remarks;
@@ -37,7 +37,7 @@ final class HaproxyRules {
         remarks.each(lines.stream().filter(line -> line.keyword().equals("acl")).toList(), conditions::declare);
     }
 
-    /** Returns whether the directive is a rule. */
+    /** Reads a rule. Returns false for any other directive. */
     boolean take(Directive line, boolean isHttp) {
         switch (line.keyword()) {
             case "acl" -> {}
@@ -56,7 +56,7 @@ final class HaproxyRules {
             case "tcp-request" -> ofTcp(line);
             case "tcp-response" -> {
                 if (!line.word(1).equals("inspect-delay") && !line.word(2).equals("accept")) {
-                    throw new Unsupported("Weir does not read what servers answer; leave this service where it is");
+                    throw new Unsupported("Weir does not inspect the responses of servers; leave this service where it is");
                 }
                 remarks.meaningless(line);
             }
@@ -89,7 +89,7 @@ final class HaproxyRules {
         if (Patterns.matches(action, "accept|reject|silent-drop")) {
             access(line.word(1), line, 3, !action.equals("accept"));
         } else if (Patterns.matches(action, "track-sc.*|capture|set-var.*|set-log-level|sc-.*")) {
-            remarks.meaningless(line); // A rule that asks for what these store is named itself.
+            remarks.meaningless(line); // A rule that uses the stored values is reported separately.
         } else {
             remarks.unknown(line);
         }

@@ -41,7 +41,10 @@ final class HaproxySection {
     private final HaproxyPool pool;
     private final List<ImportedListener> listeners = new ArrayList<>();
     private final Map<String, String> options = new LinkedHashMap<>();
-    /** What is said of a frontend only if it has a listener, by keyword, since a later line replaces an earlier one. */
+    /**
+     * Directives that need a remark only if the section has a listener. They are keyed by keyword, because a later line
+     * overrides an earlier one.
+     */
     private final Map<String, Directive> ofClients = new LinkedHashMap<>();
 
     private final Map<String, Directive> httpOptions = new LinkedHashMap<>();
@@ -79,7 +82,7 @@ final class HaproxySection {
             throw line.refusal("a frontend has no servers; move this line to a backend, or make the section a listen");
         }
         if (section.keyword().equals("backend") && Patterns.matches(line.keyword(), "bind|(use|default)_backend")) {
-            if (section.block.contains(line)) { // The defaults are for frontends too.
+            if (section.block.contains(line)) { // No remark for inherited lines, which are meant for frontends.
                 remarks.differs(line, "HAProxy ignores this in a backend too; move it to a frontend, or remove it");
             }
             return;
@@ -126,7 +129,7 @@ final class HaproxySection {
         ofClients.put("mode", line);
     }
 
-    /** In mode tcp HAProxy ignores these too. */
+    /** Reports an HTTP directive. In mode tcp it is harmless, because HAProxy ignores it too. */
     private void ofHttp(Directive line) {
         if (isHttp && line.keyword().equals("monitor-uri")) {
             remarks.breaks(line, "the servers would get this request; " + Remarks.USE_READY);
@@ -135,7 +138,7 @@ final class HaproxySection {
                     line,
                     Remarks.NO_HTTP
                             + (line.words.contains("forwardfor")
-                                    ? "; :proxy-protocol or :mode :nat tells them the client"
+                                    ? "; :proxy-protocol or :mode :nat gives them the client's address"
                                     : ""));
         } else {
             remarks.meaningless(line);
@@ -209,7 +212,7 @@ final class HaproxySection {
             if (LOCAL_SOCKET.matcher(place).matches() || place.startsWith("quic")) {
                 remarks.breaks(
                         line,
-                        "Weir listens on TCP and UDP ports, and ends no connection itself; leave this listener where it is");
+                        "Weir listens on TCP and UDP ports, and does not terminate connections; leave this listener where it is");
             } else if (colon < 0) {
                 throw line.refusal("'" + place + "' has no port");
             } else {
@@ -227,7 +230,7 @@ final class HaproxySection {
         }
     }
 
-    /** Where a connection goes that has reached this section as its backend. */
+    /** The pool for a connection that uses this section as its backend; empty if the connection is refused. */
     private Optional<Pool> poolOf(Connection connection) {
         return isDisabled || rules.refuses(connection)
                 ? Optional.empty()

@@ -11,10 +11,10 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Another balancer's configuration as Weir's, with all that differs. */
+/** The result of converting another load balancer's configuration: Weir's file, and remarks about all differences. */
 public final class Import {
 
-    /** The input cannot be read, or its own program would refuse it. */
+    /** The input cannot be read, or the original program would refuse it too. */
     public static final class UnreadableException extends Exception {
 
         private static final long serialVersionUID = 1;
@@ -26,24 +26,24 @@ public final class Import {
             this.problems = problems.stream().map(Forms::printable).toList();
         }
 
-        /** Each with its file, line and cause. */
+        /** The errors, each with its file, line and cause. */
         public List<String> problems() {
             return problems;
         }
     }
 
     /**
-     * What the input may ask of the host on which it is read.
+     * The host on which the import runs.
      *
-     * @param environment the value of a variable
-     * @param check the errors that {@code weir check} finds in a text, by their lines; 0 stands for the whole
+     * @param environment returns the value of an environment variable
+     * @param check returns the errors that {@code weir check} finds in a text, by line; line 0 means the whole file
      */
     public record Host(
             String name,
             Function<String, Optional<String>> environment,
             Function<String, Map<Integer, String>> check) {}
 
-    /** The comments in the new file name all lines. */
+    /** The most line numbers in one remark. The comments in the generated file list all of them. */
     private static final int MAX_LINES_NAMED = 12;
 
     private final Dialect dialect;
@@ -58,7 +58,11 @@ public final class Import {
         this.keepalived = keepalived;
     }
 
-    /** @param named empty to find the dialect by the text */
+    /**
+     * Imports a file.
+     *
+     * @param named the file's dialect; empty to detect it
+     */
     public static Import of(Path file, Optional<Dialect> named, Host host) throws UnreadableException {
         Draft draft = new Draft();
         try {
@@ -109,23 +113,28 @@ public final class Import {
     }
 
     /**
-     * Weir's file.
+     * The text of Weir's configuration file.
      *
-     * @param settings further ones, with their values as EDN
+     * @param settings additional settings, with their values as EDN
      */
     public String configuration(Map<String, String> settings) {
         return text.text(settings);
     }
 
-    /** keepalived's file without its virtual servers and with the lines that Weir needs; empty if it moves no address. */
+    /**
+     * keepalived's file without its virtual servers and with the lines that Weir needs; empty if it has no VRRP
+     * instance.
+     */
     public Optional<String> keepalived() {
         return keepalived.map(VrrpFile::text);
     }
 
     /**
-     * keepalived's file as it must be once Weir has replaced the imported program; empty if keepalived moves no address.
+     * keepalived's file, adapted for running with Weir instead of the imported program; empty if it has no VRRP
+     * instance.
      *
-     * @param hostFile keepalived's file on this host, which need not exist. It is not read if the input is keepalived's
+     * @param hostFile keepalived's file on this host, which need not exist. It is not read if the imported file is
+     *     keepalived's
      */
     public Optional<VrrpFile> vrrp(Path hostFile, Host host) throws UnreadableException {
         if (dialect == Dialect.KEEPALIVED || !Files.exists(hostFile)) {
@@ -149,7 +158,7 @@ public final class Import {
         throw new UnreadableException(beside.remarks.refusals());
     }
 
-    /** Whether the program may also serve web sites, which stay with it. */
+    /** Whether the program may also serve web sites, which Weir does not take over. */
     public boolean mayHaveSites() {
         return draft.mayHaveSites;
     }
@@ -158,14 +167,14 @@ public final class Import {
         return draft.remarks.anyBreaks();
     }
 
-    /** The remarks that change who is served. */
+    /** The remarks that change which clients or servers are served. */
     public List<Difference> differences() {
         return draft.remarks.effects().stream()
                 .map(effect -> Difference.of(effect.getValue(), effect.getKey(), draft.services))
                 .toList();
     }
 
-    /** A line for each remark, with all places in a file that it is about, and a last one for what has no meaning here. */
+    /** One line for each remark, with all its line numbers, and a last line that lists the ignored directives. */
     public List<String> remarks() {
         List<String> lines = new ArrayList<>();
         Remarks.grouped(draft.remarks.all()).forEach(same -> lines.add(line(same)));

@@ -6,10 +6,10 @@ import io.weir.model.PortRange;
 import io.weir.model.Protocol;
 
 /**
- * Where clients connect.
+ * A listening socket of the original program.
  *
- * @param address unspecified for every address of its family
- * @param device the only interface by which they may come; empty for any
+ * @param address the address; unspecified for every address of its family
+ * @param device the interface that the socket is bound to; empty for any
  */
 record ImportedListener(Directive origin, IpAddress address, PortRange ports, Protocol protocol, String device) {
 

@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** The text of Weir's file, with each remark as a comment above the proxy that it is about, or at the top. */
+/** Generates Weir's file. Each remark becomes a comment above its proxy, or at the top of the file. */
 final class ImportedText {
 
     private static final int WIDTH = 116;
@@ -26,7 +26,7 @@ final class ImportedText {
     private final Map<Draft.Service, String> proxies = new IdentityHashMap<>();
     private final Map<Directive, Draft.Service> places = new HashMap<>();
     private final Set<Draft.Service> leftOut = Collections.newSetFromMap(new IdentityHashMap<>());
-    /** The proxy that begins at each line of the last text. */
+    /** The proxies by their first line in the most recently generated text. */
     private final NavigableMap<Integer, Draft.Service> lines = new TreeMap<>();
 
     private int lastLineOfProxies;
@@ -71,7 +71,7 @@ final class ImportedText {
         }
     }
 
-    /** @param further settings besides those of the input; the values are EDN */
+    /** @param further additional settings, with their values as EDN */
     String text(Map<String, String> further) {
         List<Remarks.Remark> general = new ArrayList<>();
         Map<Draft.Service, List<Remarks.Remark>> remarks = new IdentityHashMap<>();
@@ -137,7 +137,9 @@ final class ImportedText {
                         .collect(Collectors.joining("\n  ", "\n\n :settings\n {", "}"));
     }
 
-    /** What is said of several lines stands once, with the first of them as the example. */
+    /**
+     * Formats remarks as comments. A remark that applies to several lines appears once, and quotes the first of them.
+     */
     private List<String> comments(List<Remarks.Remark> remarks, String indent) {
         List<String> comments = new ArrayList<>();
         for (List<Remarks.Remark> same : Remarks.grouped(remarks)) {
@@ -161,7 +163,7 @@ final class ImportedText {
                 lines.add(line.toString());
                 line = new StringBuilder(indent + ";;  ");
             }
-            // The reader of EDN limits the length of a word, also in a comment.
+            // The EDN reader limits the length of a word, even in a comment.
             line.append(' ').append(word, 0, Math.min(word.length(), 1000));
         }
         lines.add(line.toString());

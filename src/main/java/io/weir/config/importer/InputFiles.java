@@ -20,7 +20,7 @@ import java.util.Objects;
 import java.util.regex.PatternSyntaxException;
 import java.util.stream.Stream;
 
-/** Reads the files of one import. Their sum is bounded, so that includes which multiply cannot hang it. */
+/** Reads the files of one import. Their total size is limited, so that multiplying includes cannot hang the import. */
 final class InputFiles {
 
     static final int MAX_DEPTH = 32;
@@ -29,11 +29,11 @@ final class InputFiles {
     private static final int MAX_FILES = 20_000;
     /** A directive takes about a kilobyte until the import ends. The largest configuration that Weir can run needs fewer. */
     private static final int MAX_DIRECTIVES = 250_000;
-    /** There is room for two full lists of clients. */
+    /** Leaves room for two prefix lists of the maximum size. */
     private static final int MAX_LINES = 2 * Prefixes.MAX + MAX_DIRECTIVES;
 
     private static final int MAX_WORDS = 3_000_000;
-    /** Text that was copied from a web page has other blanks than ASCII's, and files that were joined have marks inside. */
+    /** Treated as spaces: Unicode blanks from web pages, and byte-order marks inside concatenated files. */
     private static final String ODD_BLANKS = "\u00a0\u2002\u2003\u2009\u200b\u202f\u3000\ufeff\u001a\f\u000b";
 
     private int bytesLeft = MAX_BYTES;
@@ -42,7 +42,7 @@ final class InputFiles {
     private int linesLeft = MAX_LINES;
     private int wordsLeft = MAX_WORDS;
 
-    /** Comments may be in any encoding, so bytes that are no UTF-8 are replaced and not refused. */
+    /** Comments may be in any encoding, so invalid UTF-8 is replaced instead of refused. */
     List<String> lines(Path file) throws IOException {
         byte[] bytes;
         try (InputStream stream = Files.newInputStream(file)) {
@@ -96,16 +96,20 @@ final class InputFiles {
                         unit));
     }
 
-    /** @throws Unsupported if it cannot be read; the file may be on the host that the input comes from */
+    /**
+     * Reads a file that the input refers to.
+     *
+     * @throws Unsupported if the file cannot be read; it may exist only on the original host
+     */
     List<String> named(Path file) {
         try {
             if (Files.exists(file) && !Files.isRegularFile(file)) {
-                throw new Unsupported(file + " is no plain file; name one that is");
+                throw new Unsupported(file + " is not a regular file; name one that is");
             }
             return lines(file);
         } catch (IOException unreadable) {
             throw new Unsupported(file + " " + why(unreadable)
-                    + ", so what it says is missing; import on the host that has it, or copy it here");
+                    + ", so its content is missing; import on the host that has it, or copy it here");
         }
     }
 
@@ -125,7 +129,7 @@ final class InputFiles {
         }
     }
 
-    /** The files that a shell's pattern names, in the shell's order. A name without wildcards names itself. */
+    /** Expands a glob as a shell does. A name without wildcards is returned unchanged. */
     static List<Path> matching(Path pattern, Directive naming) {
         List<Path> found = List.of(pattern.isAbsolute() ? Objects.requireNonNull(pattern.getRoot()) : Path.of(""));
         for (Path part : pattern) {
@@ -149,7 +153,7 @@ final class InputFiles {
         } catch (IOException unreadable) {
             throw new Unsupported(directory + " " + why(unreadable) + "; import as root");
         } catch (PatternSyntaxException wrong) {
-            throw naming.refusal("'" + glob + "' is no pattern of file names");
+            throw naming.refusal("'" + glob + "' is not a valid file name pattern");
         }
         return entries.stream()
                 .filter(entry -> glob.startsWith(".")

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
-/** Input that its own program would refuse. */
+/** Input that the original program would refuse too. */
 final class InvalidInput extends RuntimeException {
 
     private static final long serialVersionUID = 1;

@@ -12,10 +12,10 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The checkers of keepalived's real servers. */
+/** Converts the checkers of keepalived's real servers. */
 final class KeepalivedCheck {
 
-    /** What a checker takes from its real server, and that from its virtual server. */
+    /** The keywords that a checker inherits from its real server and its virtual server. */
     static final Set<String> INHERITED =
             Remarks.keywords("delay_loop connect_timeout retry delay_before_retry virtualhost");
 
@@ -58,7 +58,7 @@ final class KeepalivedCheck {
         return TYPES.containsKey(line.keyword());
     }
 
-    /** keepalived goes on after a value that is no number. */
+    /** Parses a number. Like keepalived, this falls back to the default if the value is invalid. */
     double number(Directive line, double usual) {
         String word = line.wordOr(1, "");
         if (Patterns.matches(word, "[0-9]{1,9}(\\.[0-9]{1,9})?")) {
@@ -71,10 +71,10 @@ final class KeepalivedCheck {
     }
 
     /**
-     * The keys of a real server's check; none if it has none.
+     * The keys of a real server's health check; empty if it is not checked.
      *
-     * @param port the real server's own, or 0
-     * @param served the port on which Weir would check it unless told otherwise, or 0
+     * @param port the real server's port, or 0
+     * @param served the port that Weir checks by default, or 0
      */
     Map<String, String> of(Directive real, int port, int served) {
         List<Directive> checkers = real.block.stream()
@@ -83,7 +83,7 @@ final class KeepalivedCheck {
         if (checkers.isEmpty()) {
             return Map.of();
         }
-        // The others mostly ask more than whether a connection is accepted.
+        // Weir has one check per target. Prefer a checker that tests more than connectivity.
         Directive checker = checkers.stream()
                 .filter(one -> !Patterns.matches(one.keyword(), "(TCP|PING)_CHECK"))
                 .findFirst()
@@ -124,7 +124,7 @@ final class KeepalivedCheck {
     }
 
     private void take(Directive checker, Directive line, Map<String, Directive> lines) {
-        // Only the checkers of HTTP ever had the old word.
+        // nb_get_retry is the old name of retry, and was only valid in HTTP checkers.
         String keyword =
                 line.keyword().equals("nb_get_retry") && checker.keyword().endsWith("_GET") ? "retry" : line.keyword();
         if (Patterns.matches(keyword, "url|host") && lines.containsKey(keyword)) {
@@ -201,7 +201,7 @@ final class KeepalivedCheck {
         }
     }
 
-    /** A word with an odd number of digits ends with a byte of one digit. */
+    /** Joins hex words. In a word with an odd number of digits, the last digit is a byte of its own. */
     private static String bytes(Directive line) {
         return Forms.hex(line.from(1).stream()
                 .map(word -> word.length() % 2 == 0 ? word : word.replaceFirst(".$", "0$0"))
@@ -217,7 +217,7 @@ final class KeepalivedCheck {
         if (retries > 0 && value(lines, "delay_before_retry", checker.keyword().endsWith("_GET") ? 3 : 1) < interval) {
             remarks.differs(
                     lines.getOrDefault("delay_before_retry", checker),
-                    "Weir repeats a failed check after the usual interval, so it gives a server up later; shorten :interval-ms if that matters");
+                    "Weir repeats a failed check after the usual interval, so it detects a failed server later; shorten :interval-ms if that matters");
         }
         return draft.timing(
                 lines.getOrDefault("connect_timeout", checker),

@@ -10,14 +10,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** What keepalived does to a line before it reads it: conditions on the host, parameters, sequences and lists. */
+/** keepalived's preprocessor: host conditions, parameters, sequences and lists. */
 final class KeepalivedMacros {
 
     private static final Pattern DEFINITION = Pattern.compile("\\$([A-Za-z_]\\w*)=\\s*(.*)", Pattern.DOTALL);
     private static final Pattern PARAMETER = Pattern.compile("\\$(?:\\{(\\w+)}|(\\w+)(?=\\s|$))");
     private static final Pattern CONDITION = Pattern.compile("@(\\^?)(\\S+)\\s*(.*)", Pattern.DOTALL);
     private static final Pattern LOOP = Pattern.compile("~(SEQx?|LST)\\(([^)]*)\\)\\s*(.*)", Pattern.DOTALL);
-    /** Definitions that use each other can multiply without end. */
+    /** Limits the expansion, because definitions that use each other can grow without bound. */
     private static final int MAX_CHARACTERS = 16 << 20;
 
     private final Remarks remarks;
@@ -31,20 +31,20 @@ final class KeepalivedMacros {
         parameters.put("_INSTANCE", this.host);
     }
 
-    /** Whether a line defines a parameter and goes on in the next one. */
+    /** Whether a line defines a parameter and continues on the next line. */
     static boolean isContinued(String text) {
         return endsInBackslash(text)
                 && text.contains("=")
                 && text.stripLeading().matches("(?s)[$@].*");
     }
 
-    /** One in a comment does not count: in Shift JIS and GBK it may be half of a character. */
+    /** Ignores a backslash in a comment, because in Shift JIS and GBK that byte can be half of a character. */
     static boolean endsInBackslash(String text) {
         return text.stripTrailing().endsWith("\\")
                 && KeepalivedReader.words(text + " .", false).stream().anyMatch("."::equals);
     }
 
-    /** The lines that one stands for. */
+    /** Expands one line to any number of lines. */
     List<String> expand(Line line, String text) {
         if (text.indexOf('$') < 0 && text.indexOf('@') < 0 && text.indexOf('~') < 0) {
             return List.of(text);

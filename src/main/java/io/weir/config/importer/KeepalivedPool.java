@@ -13,14 +13,17 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** The real servers of one virtual server of keepalived, and how IPVS chooses among them. */
+/** Converts the real servers and the scheduler of one keepalived virtual server. */
 final class KeepalivedPool {
 
     private static final Set<String> MEANINGLESS = Remarks.keywords("""
             nat_mask alpha omega ha_suspend warmup smtp_alert snmp_name inhibit_on_failure sorry_server_inhibit ip_family lthreshold sh-fallback
             mh-fallback flag-1 flag-3 log_all_failures nb_get_retry""");
 
-    /** An unknown word may protect in a fork of keepalived. One that is a slip away from these is only mistyped. */
+    /**
+     * An unknown keyword that is one edit away from these is reported as a typo. Any other may come from a fork of
+     * keepalived, and breaks the import.
+     */
     private static final List<String> USUAL = List.of(
             "weight",
             "nat_mask",
@@ -38,10 +41,10 @@ final class KeepalivedPool {
     private final Map<String, Directive> groups;
     private final Pool pool;
     private final KeepalivedCheck check;
-    /** For each server and change of its health, the branch of a shell's {@code case}. */
+    /** The branches of the notify script's {@code case}, one for each notify_up and notify_down. */
     private final Map<Directive, String> notices = new LinkedHashMap<>();
 
-    /** @param groups the blocks at the top of the file, by keyword and name */
+    /** @param groups the top-level blocks, by keyword and name */
     KeepalivedPool(Draft draft, Directive virtual, String name, Map<String, Directive> groups) {
         this.draft = draft;
         this.remarks = draft.remarks;
@@ -102,7 +105,7 @@ final class KeepalivedPool {
             case "laddr_group_name" -> sources(line);
             case "hysteresis" -> {
                 if (check.number(line, 0) > 0) {
-                    remarks.differs(line, "backups begin and end to serve at the same number of servers");
+                    remarks.differs(line, "Weir has no hysteresis: backups start and stop serving at the same number of servers");
                 }
             }
             case "ops" ->
@@ -164,7 +167,7 @@ final class KeepalivedPool {
         }
     }
 
-    /** The source addresses of the full NAT that DPVS and others have added to keepalived. */
+    /** Converts laddr_group_name, the full NAT source addresses of DPVS and other forks of keepalived. */
     private void sources(Directive line) {
         Directive group = groups.get("local_address_group " + line.word(1));
         List<IpAddress> addresses = group == null
@@ -234,7 +237,7 @@ final class KeepalivedPool {
 
     private void schedule(Directive line) {
         String scheduler = line == virtual ? "wlc" : line.word(1);
-        if (Patterns.matches(scheduler, "rr|lc")) { // These look only at whether a weight is 0.
+        if (Patterns.matches(scheduler, "rr|lc")) { // These schedulers only distinguish zero from non-zero weights.
             pool.servers.forEach(server -> server.weight = Math.min(server.weight, 1));
         }
         switch (scheduler) {
@@ -252,11 +255,11 @@ final class KeepalivedPool {
             }
             case "sed", "nq", "twos", "ovf", "lblc", "lblcr", "dh" -> {
                 pool.options.put("algorithm", ":least-connections");
-                remarks.differs(line, "Weir takes the server with the fewest connections for its weight");
+                remarks.differs(line, "Weir selects the server with the fewest connections relative to its weight");
             }
             default -> {
                 pool.options.put("algorithm", ":least-connections");
-                remarks.differs(line, "this is no scheduler of IPVS, so wlc holds, as in keepalived; correct it");
+                remarks.differs(line, "this is not an IPVS scheduler, so wlc applies, as in keepalived; correct it");
             }
         }
     }
@@ -282,7 +285,7 @@ final class KeepalivedPool {
         pool.options.put("session-persistence", Forms.map(keys));
     }
 
-    /** A quorum is a sum of weights, and matters only to the sorry server. */
+    /** A quorum is a sum of weights. Here it matters only for deciding when the sorry server is used. */
     private void quorum(Directive line) {
         int lightest = virtual.all("real_server")
                 .mapToInt(real -> real.all("weight")

@@ -29,12 +29,14 @@ public final class KeepalivedReader {
     /** Where a directive begins and ends in {@link #text}. */
     record Span(int first, int last) {}
 
-    /** These begin a directive also in the middle of a line, as in {@code url { path / status_code 200 }}. */
+    /**
+     * Keywords that start a new directive even in the middle of a line, as in {@code url { path / status_code 200 }}.
+     */
     private static final Set<String> INLINE = Remarks.keywords("""
             weight path status_code digest connect_port connect_timeout retry nb_get_retry delay_before_retry delay_loop lb_algo lb_kind lvs_sched
             lvs_method protocol persistence_timeout real_server url TCP_CHECK HTTP_GET SSL_GET""");
 
-    /** All lines as they are written, with those of included files in the place of each include. */
+    /** All lines as they are written, with includes replaced by the lines of the included files. */
     final List<String> text = new ArrayList<>();
 
     final Map<Directive, Span> spans = new HashMap<>();
@@ -156,7 +158,9 @@ public final class KeepalivedReader {
         add(line, words);
     }
 
-    /** keepalived skips a line with an unknown keyword, and surplus values. But a brace behind them still opens the block. */
+    /**
+     * Handles a // comment as keepalived does: it ignores the extra words, but a brace after them still opens a block.
+     */
     private void slashComment(Line line, List<String> before, String lastToken) {
         draft.remarks.differs(
                 new Directive(line, List.of("//")),
@@ -186,7 +190,7 @@ public final class KeepalivedReader {
             open.push(siblings().getLast());
         } else if (open.isEmpty()) {
             draft.remarks.differs(
-                    brace, "it closes nothing, and keepalived ignores it; look whether a block above ends too early");
+                    brace, "it closes nothing, and keepalived ignores it; check whether a block above ends too early");
         } else {
             spans.computeIfPresent(open.pop(), (_, span) -> new Span(span.first(), text.size() - 1));
         }

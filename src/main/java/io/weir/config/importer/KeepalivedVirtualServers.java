@@ -11,7 +11,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.LongStream;
 
-/** The virtual servers of keepalived's file. All else in it stays keepalived's. */
+/** Converts the virtual servers of a keepalived file. The rest of the file stays with keepalived. */
 final class KeepalivedVirtualServers {
 
     private static final int MAX_RANGE = 4096;
@@ -28,7 +28,7 @@ final class KeepalivedVirtualServers {
         this.top = top;
     }
 
-    /** Whether a directive at the top of the file is about IPVS. */
+    /** Whether a top-level directive configures IPVS. */
     static boolean isOfIpvs(Directive directive) {
         return Patterns.matches(directive.keyword(), "virtual_server(_group)?|local_address_group|SSL");
     }
@@ -43,7 +43,7 @@ final class KeepalivedVirtualServers {
             } else if (directive.keyword().equals("SSL")) {
                 remarks.differs(
                         directive,
-                        "checks show no certificate and verify none; write one of :type :command if the servers ask for one");
+                        "checks neither present nor verify a certificate; write one of :type :command if the servers ask for one");
             } else if (!isOfIpvs(directive)) {
                 misplaced(directive);
             }
@@ -123,7 +123,7 @@ final class KeepalivedVirtualServers {
                 .toList();
     }
 
-    /** An address, a prefix, or a range that ends with an address or with the last part of one. */
+    /** Expands an address, a prefix, or a range such as 10.0.0.1-10.0.0.9 or 10.0.0.1-9. */
     static List<IpAddress> addresses(Directive entry, String text) {
         String[] ends =
                 Patterns.matches(text, "[0-9a-fA-F.:]+-[0-9a-fA-F.:]+") ? text.split("-", 2) : new String[] {text};

@@ -10,12 +10,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** The clients and server names that some rules tell apart. All others fare alike, so {@link Routing} tries one of each. */
+/**
+ * The client prefixes and server names that the rules mention. All others are treated alike, so {@link Routing} tests
+ * only one of them.
+ */
 final class MatchKeys {
 
     final Set<Cidr> prefixes = new LinkedHashSet<>();
     final Set<String> names = new LinkedHashSet<>();
-    /** The lists that Weir can read as they are. */
+    /** The prefix files whose format Weir can read directly. */
     final Map<Path, Set<Cidr>> files = new LinkedHashMap<>();
 
     void add(NamePattern pattern) {
@@ -28,7 +31,7 @@ final class MatchKeys {
         files.putAll(other.files);
     }
 
-    /** Takes an address, a prefix, or an address with a dotted mask. */
+    /** Parses an address, a prefix, or an address with a dotted mask. */
     static Cidr prefix(Directive origin, String text) {
         String[] parts = text.split("/", 2);
         if (Patterns.matches(parts[0], "[\\w.-]*[g-zG-Z][\\w.-]*")) {
@@ -48,12 +51,12 @@ final class MatchKeys {
     static int maskLength(Directive origin, String mask) {
         int bits = (int) origin.address(mask).low();
         if (Integer.bitCount(bits) != Integer.numberOfLeadingZeros(~bits)) {
-            throw new Unsupported("the mask " + mask + " has holes; write prefixes");
+            throw new Unsupported("the mask " + mask + " is not contiguous; write prefixes");
         }
         return Integer.bitCount(bits);
     }
 
-    /** The most specific of some prefixes that contains another one and has at most so many bits. */
+    /** The most specific of the prefixes that contains {@code inner} and has at most {@code maxLength} bits. */
     static Optional<Cidr> enclosing(Cidr inner, int maxLength, Set<Cidr> prefixes) {
         for (int length = maxLength; length >= 0; length--) {
             Cidr outer = new Cidr(inner.address(), length);

@@ -8,10 +8,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Server names of TLS that a rule asks for.
+ * The TLS server names that a rule matches.
  *
- * @param itself whether the domain itself is among them
- * @param below whether all names that end in a dot and the domain are
+ * @param itself whether the domain itself matches
+ * @param below whether all of its subdomains match
  */
 record NamePattern(String domain, boolean itself, boolean below) {
 
@@ -28,12 +28,12 @@ record NamePattern(String domain, boolean itself, boolean below) {
         return new NamePattern(normalised(name), true, false);
     }
 
-    /** A leading dot leaves the domain itself out. */
+    /** Matches a suffix. With a leading dot, the domain itself does not match. */
     static NamePattern suffix(String end) {
         return new NamePattern(normalised(Patterns.without(end, "^\\.")), !end.startsWith("."), true);
     }
 
-    /** Most regular expressions in such rules only spell a name or its end. */
+    /** Converts a regular expression that only matches a literal name or suffix, as most of them do. */
     static NamePattern regex(String expression, Consumer<String> difference) {
         Matcher parts = PLAIN_REGEX.matcher(expression);
         if (!parts.matches()) {
@@ -54,7 +54,7 @@ record NamePattern(String domain, boolean itself, boolean below) {
                 return SniRoute.normalised(name);
             }
         } catch (IllegalArgumentException none) {
-            // The advice is the same as for a star.
+            // Fall through to the same error as for a wildcard.
         }
         throw new Unsupported("'" + name
                 + "' is no name that a client sends; write whole names, or the end of names in the program's way");

@@ -9,12 +9,15 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The top of nginx's file and its {@code stream} block, whose body may also stand alone. */
+/**
+ * Converts the top level of an nginx file and its {@code stream} block. The file may also be just the body of that
+ * block.
+ */
 final class NginxFile {
 
     private static final Pattern OF_THE_PROCESS = Pattern.compile(
             "user|worker_.*|pid|error_log|events|load_module|daemon|master_process|env|pcre_jit|lock_file|thread_pool|timer_resolution|working_directory|ssl_engine");
-    /** What a server needs to show nginx's own figures. */
+    /** The directives that a server with only nginx's status page may have. */
     private static final Pattern OF_A_STATUS_PAGE = Pattern.compile(
             "listen|server_name|location|stub_status|vhost_traffic_status.*|check_status|access_log|error_log|allow|deny"
                     + "|auth_basic.*|satisfy|ssl_.*|default_type|server_tokens|log_not_found|keepalive_timeout|add_header");

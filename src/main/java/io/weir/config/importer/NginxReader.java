@@ -8,11 +8,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Splits nginx's files into directives, with those of included files in the place of each {@code include}. */
+/** Parses nginx's files into directives, and replaces each {@code include} with the included directives. */
 final class NginxReader {
 
     private final Draft draft;
-    /** Relative includes begin at the main file, however deep they stand. */
+    /** Relative includes are resolved against the main file, even in nested files. */
     private final Path main;
 
     NginxReader(Draft draft, Path main) {
@@ -46,7 +46,7 @@ final class NginxReader {
         private final String text;
         private int at;
         private int line = 1;
-        /** Nothing in an http block is carried over, so its files need not be here. */
+        /** Includes in an http block are not followed, because nothing in that block is imported. */
         private boolean isInHttp;
 
         Text(Path file, List<String> lines) {
@@ -54,7 +54,7 @@ final class NginxReader {
             this.text = String.join("\n", lines);
         }
 
-        /** @param owner the directive whose closing brace ends the block; empty if the end of the file does */
+        /** @param owner the directive whose closing brace ends the block; empty at the top level of a file */
         void block(List<Directive> into, int depth, Optional<Directive> owner) {
             if (depth > InputFiles.MAX_DEPTH) {
                 throw refusal("blocks and includes are nested too deeply; does a file include itself?");
@@ -133,7 +133,7 @@ final class NginxReader {
             return Character.isWhitespace(next) || next == ';' || (next == '{' && text.charAt(at - 1) != '$');
         }
 
-        /** Returns whether anything follows. */
+        /** Skips blanks and comments. Returns false at the end of the text. */
         private boolean skipBlanks() {
             boolean isComment = false;
             while (at < text.length()
@@ -154,7 +154,7 @@ final class NginxReader {
         }
     }
 
-    /** A time such as {@code 1h30m} in milliseconds. A bare number is seconds. */
+    /** Parses a time such as {@code 1h30m} to milliseconds. A number without a unit is in seconds. */
     static long millis(Directive origin, String time) {
         if (!time.matches("([0-9]{1,9}(ms|[smhdwMy]) ?){0,7}[0-9]{1,9}(ms|[smhdwMy])?")) {
             throw origin.refusal("'" + time + "' is no time; the units are ms, s, m, h, d, w, M and y");

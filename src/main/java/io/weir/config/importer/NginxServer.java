@@ -34,9 +34,9 @@ final class NginxServer {
     private final NginxVariables variables;
     private final List<ImportedListener> listeners = new ArrayList<>();
     private final Map<String, String> options = new LinkedHashMap<>();
-    /** The last directive of each keyword that has one value. */
+    /** The last directive of each single-valued keyword. */
     private final Map<String, Directive> values = new HashMap<>();
-    /** The number of the first allow or deny that names each prefix. */
+    /** For each prefix, the index of the first allow or deny rule that names it. */
     private final Map<Cidr, Integer> firstRule = new HashMap<>();
 
     private final List<Boolean> allows = new ArrayList<>();
@@ -181,7 +181,7 @@ final class NginxServer {
         variables.matchKeys.prefixes.addAll(prefixes);
     }
 
-    /** The first rule that names the client decides. */
+    /** The first rule that matches the client decides. */
     private boolean isAllowed(Connection connection) {
         return firstRule.isEmpty()
                 || IntStream.rangeClosed(0, connection.clients().prefixLength())
@@ -210,7 +210,7 @@ final class NginxServer {
         isRead = true;
     }
 
-    /** The addresses and ports on which it listens, each with the directive that names them. */
+    /** This server's listeners, keyed by address, port and protocol. */
     Map<Object, ImportedListener> sockets() {
         Map<Object, ImportedListener> sockets = new LinkedHashMap<>();
         listeners.forEach(one -> sockets.put(List.of(one.address(), one.ports(), one.protocol()), one));
@@ -218,7 +218,8 @@ final class NginxServer {
     }
 
     /**
-     * Adds its proxies. Since nginx 1.25.5 servers may share a socket, and its default server passes connections on by their server name.
+     * Adds this server's proxies. Since nginx 1.25.5, servers can share a socket, and its default server dispatches
+     * connections by server name.
      *
      * @param sharers the servers of each socket, the default one first
      */

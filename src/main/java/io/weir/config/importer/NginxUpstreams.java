@@ -18,9 +18,9 @@ import java.util.stream.Stream;
 final class NginxUpstreams {
 
     /**
-     * What a server block adds to its pool.
+     * The settings of a server block that affect its pool.
      *
-     * @param tries on how many servers a connection is tried; 0 for all
+     * @param tries the most servers that a connection tries; 0 for all
      */
     record Use(boolean isUdp, int tries, Optional<Directive> healthCheck) {}
 
@@ -49,7 +49,7 @@ final class NginxUpstreams {
         return declared.values().stream().filter(upstream -> !used.contains(upstream));
     }
 
-    /** Empty if nginx would close the connection. */
+    /** The pool for a proxy_pass destination; empty if nginx would close the connection. */
     Optional<Pool> pool(Directive pass, String destination, Use use) {
         if (destination.isEmpty() || (pass.word(1).contains("$") && !has(destination) && !destination.contains(":"))) {
             return Optional.empty();
@@ -139,7 +139,7 @@ final class NginxUpstreams {
         }
     }
 
-    /** @param breakers gets the circuit breaker that stands for this server's max_fails and fail_timeout */
+    /** Converts a server line. Its max_fails and fail_timeout are added to {@code breakers} as a circuit breaker. */
     private Server member(Directive line, Set<String> breakers) {
         Server server = server(line, line.word(1));
         int maxFails = 1;
@@ -174,7 +174,10 @@ final class NginxUpstreams {
         return server;
     }
 
-    /** nginx learns of a dead server from its clients' connections, and takes those to the next one. */
+    /**
+     * Converts nginx's passive health checks, which detect a dead server from failed connections and retry those on the
+     * next server.
+     */
     private void failover(Pool pool, Use use, Set<String> breakers) {
         int retries = Math.min((use.tries() == 0 ? pool.servers.size() : use.tries()) - 1, ProxyOption.MAX_RETRIES);
         boolean hasBackups = pool.servers.stream().anyMatch(server -> server.isBackup);
@@ -206,7 +209,10 @@ final class NginxUpstreams {
         }
     }
 
-    /** Reads the health_check of nginx Plus, and the check of the module that Tengine made known, whose times are milliseconds. */
+    /**
+     * Converts the health_check directive of nginx Plus, and the check directive of Tengine, whose times are in
+     * milliseconds.
+     */
     private void check(Directive check, Pool pool, Use use) {
         boolean isPlus = check.keyword().equals("health_check");
         Map<String, String> given = new HashMap<>();

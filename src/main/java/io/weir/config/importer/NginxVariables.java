@@ -18,7 +18,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The variables by which one server of nginx chooses its upstream, as functions of a connection. */
+/** Converts the variables with which an nginx server selects its upstream to functions of a connection. */
 final class NginxVariables {
 
     private static final Pattern VARIABLE = Pattern.compile("\\$(?:\\{(\\w+)}|(\\w+))");
@@ -29,11 +29,11 @@ final class NginxVariables {
     private final Remarks remarks;
     private final Map<String, Directive> definitions;
     private final Map<String, Directive> assigned = new HashMap<>();
-    private final Map<String, Function<Connection, String>> understood = new HashMap<>();
-    private final Set<String> underWay = new HashSet<>();
+    private final Map<String, Function<Connection, String>> parsed = new HashMap<>();
+    private final Set<String> inProgress = new HashSet<>();
     private boolean readsHello;
 
-    /** @param definitions the blocks that define a variable, by its name */
+    /** @param definitions the map, geo and split_clients blocks, by the name of their variable */
     NginxVariables(Remarks remarks, Map<String, Directive> definitions) {
         this.remarks = remarks;
         this.definitions = definitions;
@@ -83,12 +83,12 @@ final class NginxVariables {
                                     + name + " in this way; list the routes");
             };
         }
-        if (!understood.containsKey(name)) {
-            if (!underWay.add(name) || underWay.size() > 8) {
+        if (!parsed.containsKey(name)) {
+            if (!inProgress.add(name) || inProgress.size() > 8) {
                 throw origin.refusal("$" + name + " is defined by itself, or by too long a chain of variables");
             }
             try {
-                understood.put(
+                parsed.put(
                         name,
                         switch (definition.keyword()) {
                             case "set" -> template(definition, definition.word(2));
@@ -99,10 +99,10 @@ final class NginxVariables {
                                         + " splits the clients; write its servers into one upstream with weights");
                         });
             } finally {
-                underWay.remove(name);
+                inProgress.remove(name);
             }
         }
-        return Objects.requireNonNull(understood.get(name));
+        return Objects.requireNonNull(parsed.get(name));
     }
 
     private Function<Connection, String> geo(Directive geo) {

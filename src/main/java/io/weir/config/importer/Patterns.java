@@ -5,14 +5,14 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 
-/** The regular expressions of this package, each compiled once. String.matches would compile one for each of 10,000 servers. */
+/** Caches compiled regular expressions. String.matches would recompile them for each of thousands of servers. */
 final class Patterns {
 
     private static final Map<String, Pattern> COMPILED = new ConcurrentHashMap<>();
 
     private Patterns() {}
 
-    /** @param regex a constant, never a part of the input */
+    /** @param regex a constant, never input, because the cache is unbounded */
     static boolean matches(String text, String regex) {
         return COMPILED.computeIfAbsent(regex, Pattern::compile).matcher(text).matches();
     }

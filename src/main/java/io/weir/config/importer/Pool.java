@@ -6,19 +6,22 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A backend of HAProxy, an upstream of nginx, or the real servers of keepalived. Pools are equal only to themselves. */
+/**
+ * An HAProxy backend, an nginx upstream, or the real servers of a keepalived virtual server. Pools are compared by
+ * identity.
+ */
 final class Pool {
 
     final Directive origin;
     final List<Server> servers = new ArrayList<>();
-    /** What Weir sets for a whole proxy, by its key. */
+    /** The proxy keys that this pool needs, with their values as EDN. */
     final Map<String, String> options = new LinkedHashMap<>();
 
     Pool(Directive origin) {
         this.origin = origin;
     }
 
-    /** Turns the servers into a chain: the first one serves, and each of the others only when all before it have failed. */
+    /** Makes all servers but the first backups, so that each is used only if all earlier ones have failed. */
     void chain() {
         servers.stream().skip(1).forEach(server -> server.isBackup = true);
     }

@@ -21,7 +21,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The text of one proxy, as a person would write it: what is the default, or the same for all targets, is not repeated. */
+/** Formats one proxy compactly: defaults are omitted, and values that all targets share are written once. */
 final class ProxyText {
 
     private static final List<String> ORDER = List.of(
@@ -32,7 +32,10 @@ final class ProxyText {
             "proxy-protocol",
             "algorithm",
             "session-persistence");
-    /** The keys on which the servers depend. Others only change how the load is spread. */
+    /**
+     * The keys that affect what servers see, so pools must agree on them. Other keys only change how the load is
+     * spread.
+     */
     private static final Set<String> VITAL = Set.of("mode", "source-addresses", "proxy-protocol", "on-unhealthy");
 
     private static final List<String> TIMING =
@@ -68,8 +71,9 @@ final class ProxyText {
     }
 
     /**
-     * The keys that all checks share, which the proxy can then hold. A target's check that names its type inherits no dialogue from the proxy,
-     * and the timeout is only valid beside its interval, so such keys move only together.
+     * The keys that all checks share, and that can therefore move to the proxy. A target's check with its own :type
+     * inherits no dialogue, so the type moves only together with the dialogue. Interval and timeout also move only
+     * together.
      */
     private static Map<String, String> common(List<Map<String, String>> checks) {
         Map<String, String> common = new LinkedHashMap<>(checks.getFirst());
@@ -125,7 +129,10 @@ final class ProxyText {
                 .collect(Collectors.joining(INDENT, "{", "}"));
     }
 
-    /** A socket serves the programs of its own host, and so does IPVS in NAT. A listener on lo needs no key for that. */
+    /**
+     * Whether to set :local-clients. A socket serves local programs, and so does IPVS in NAT mode. A listener on lo
+     * does not need the key.
+     */
     private boolean servesLocalClients(String mode) {
         ImportedListener first = service.listeners().getFirst();
         if (first.address().isLoopback() || first.device().equals("lo") || mode.equals(":dsr")) {
@@ -188,7 +195,10 @@ final class ProxyText {
         return Forms.map(keys);
     }
 
-    /** Weir's {@code :local} has both families. A client of the family that the original never saw would get past the denied ones. */
+    /**
+     * The deny list. Weir's {@code :local} covers both address families, so the family that the original did not listen
+     * on is denied too.
+     */
     private List<Cidr> denied() {
         List<Cidr> denied = routing.deny();
         ImportedListener first = service.listeners().getFirst();
@@ -213,7 +223,7 @@ final class ProxyText {
         return denied;
     }
 
-    /** Weir has most keys once for a proxy, where the other programs have them for each pool. */
+    /** Merges the options of all pools, because Weir has most of them only once per proxy. The leading pool wins. */
     private Map<String, String> options() {
         Pool leading = routing.defaultPool()
                 .filter(pool -> pool.servers.size() > 1)
@@ -259,7 +269,10 @@ final class ProxyText {
         return pool.options.containsKey("session-persistence");
     }
 
-    /** A list that is one file's stays in that file, because something may keep it up to date. */
+    /**
+     * Writes a prefix list. If it equals the content of a file, the file is referenced instead, because another tool
+     * may update it.
+     */
     private void clients(String key, List<Cidr> prefixes, Map<String, String> keys) {
         if (prefixes.isEmpty()) {
             return;
@@ -375,7 +388,7 @@ final class ProxyText {
         return keys;
     }
 
-    /** @param weight negative if all are equal */
+    /** @param weight the target's weight; negative to omit it because all weights are equal */
     private String target(Server server, int weight, Map<String, Integer> names) {
         Map<String, String> keys = new LinkedHashMap<>();
         if (!server.name.isEmpty()) {

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** What has become of each directive that is not carried over as it is. */
+/** Collects the remarks about directives that cannot be imported exactly. */
 final class Remarks {
 
     enum Severity {
@@ -37,7 +37,7 @@ final class Remarks {
     static final String USE_READY =
             "let its monitors ask for /ready of Weir's :admin-api, which needs a :bind that they can reach";
     static final String NO_TLS =
-            "Weir neither ends nor begins TLS; let the servers do that, or leave this service where it is";
+            "Weir neither terminates nor originates TLS; let the servers do that, or leave this service where it is";
 
     private final Set<Remark> remarks = new LinkedHashSet<>();
     private final Set<String> refusals = new LinkedHashSet<>();
@@ -48,7 +48,7 @@ final class Remarks {
         remarks.add(new Remark(about, Severity.DIFFERS, text));
     }
 
-    /** For a remark that changes who is served. */
+    /** Adds a remark that changes which clients or servers are served. */
     void differs(Directive about, Effect effect, String text) {
         differs(about, text);
         affects(about, effect);
@@ -71,7 +71,7 @@ final class Remarks {
     void unknown(Directive about) {
         breaks(
                 about,
-                "this is unknown here, and may route or protect; look up what it does, and remove it if that is not needed");
+                "the importer does not know this, and it may affect routing or security; look up what it does, and remove it if that is not needed");
     }
 
     void meaningless(Directive directive) {
@@ -82,7 +82,7 @@ final class Remarks {
         refusals.add(refusal.line() + ": " + refusal.getMessage());
     }
 
-    /** Reads each directive, and goes on after one that is wrong, so that all faults of a file are named at once. */
+    /** Reads each directive, and continues after an error, so that all errors of a file are reported at once. */
     void each(List<Directive> directives, Consumer<Directive> reader) {
         directives.forEach(directive -> read(directive, () -> reader.accept(directive)));
     }
@@ -97,7 +97,7 @@ final class Remarks {
         }
     }
 
-    /** In the order of the input. */
+    /** All remarks, in the order of the input. */
     List<Remark> all() {
         return remarks.stream()
                 .sorted(Comparator.comparing(
@@ -106,7 +106,7 @@ final class Remarks {
                 .toList();
     }
 
-    /** The remarks that say the same about lines of one file, in the order of each one's first line. */
+    /** Groups the remarks with the same text, severity and file, in the order of their first lines. */
     static Collection<List<Remark>> grouped(List<Remark> remarks) {
         Map<List<Object>, List<Remark>> alike = new LinkedHashMap<>();
         remarks.forEach(remark -> alike.computeIfAbsent(
@@ -134,7 +134,7 @@ final class Remarks {
         return remarks.stream().anyMatch(remark -> remark.severity() == Severity.BREAKS);
     }
 
-    /** A set of keywords, written with blanks between them. */
+    /** Splits a blank-separated list of keywords. */
     static Set<String> keywords(String text) {
         return Set.copyOf(List.of(text.strip().split("\\s+")));
     }

@@ -14,10 +14,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Where the connections of a listener go, in Weir's terms. An empty pool refuses them.
+ * The routes of a listener, in Weir's terms. An empty pool means that connections are refused.
  *
- * <p>The programs try their rules in order, while in Weir the most specific prefix or name wins. So rules are not translated one by one:
- * they are run for one connection of each kind that they tell apart, and the results are written down.
+ * <p>The other programs try their rules in order, whereas in Weir the most specific prefix or name wins. So rules are
+ * not translated one by one. They are evaluated for one connection of each class that they distinguish, and the results
+ * become routes.
  *
  * @param needsHello whether connections without a TLS hello are refused
  */
@@ -40,7 +41,7 @@ record Routing(
         return new Routing(Optional.of(pool), Map.of(), Map.of(), List.of(), List.of(), false);
     }
 
-    /** @param loss is told what Weir cannot do in the same way */
+    /** @param loss receives a message for each behavior that Weir cannot reproduce */
     static Routing of(ImportedListener listener, MatchKeys matchKeys, Rules rules, Consumer<String> loss) {
         if ((long) matchKeys.prefixes.size() * matchKeys.names.size() > MAX_KINDS) {
             throw new Unsupported("it has too many prefixes and server names together; split the service");
@@ -48,7 +49,7 @@ record Routing(
         return new Trial(listener, matchKeys, rules, loss).routing();
     }
 
-    /** The default pool comes first. */
+    /** The distinct pools, the default pool first. */
     List<Pool> pools() {
         return Stream.of(Stream.of(defaultPool), bySource.values().stream(), byName.values().stream())
                 .flatMap(pools -> pools)
@@ -63,7 +64,7 @@ record Routing(
         private final Rules rules;
         private final Consumer<String> loss;
         private final List<String> names;
-        /** Each comes after those that contain it. */
+        /** The client prefixes, each after the prefixes that contain it. */
         private final Set<Cidr> clients = new LinkedHashSet<>();
 
         private final Set<Cidr> served = new LinkedHashSet<>();
@@ -73,7 +74,7 @@ record Routing(
             this.rules = rules;
             this.loss = loss;
             this.names = List.copyOf(matchKeys.names);
-            // A listener of Weir on all addresses has both families, so the rules must hold for both.
+            // A wildcard listener of Weir has both address families, so the rules are evaluated for both.
             Stream.concat(
                             Stream.of(new Cidr(ImportedListener.ANY_V4, 0), new Cidr(ImportedListener.ANY_V6, 0)),
                             matchKeys.prefixes.stream().sorted(Comparator.comparingInt(Cidr::prefixLength)))
@@ -107,7 +108,8 @@ record Routing(
                 }
             }
             Map<String, Optional<Pool>> byName = byName();
-            // With an :allow all others are denied, so without one only the refused clients are listed.
+            // An :allow list denies all other clients, so it is used only if an allowed prefix lies inside a refused
+            // one.
             boolean hasAllow = served.stream()
                     .anyMatch(prefix -> parent(prefix, clients)
                             .filter(outer -> !served.contains(outer))

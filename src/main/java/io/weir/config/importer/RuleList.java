@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * An ordered list of rules in which the first match wins. {@link Routing} asks once for each name and prefix, so trying all rules each time
- * would take quadratic time. They are indexed by the keys of their conditions instead.
+ * An ordered list of rules in which the first match wins. {@link Routing} queries it for every name and prefix, so a
+ * linear search would take quadratic time. The rules are therefore indexed by the keys of their conditions.
  */
 final class RuleList<T> {
 
@@ -49,7 +49,10 @@ final class RuleList<T> {
         return results;
     }
 
-    /** Merges the candidates by position, because a condition that the original never reaches must not be tested: it may throw. */
+    /**
+     * Returns the result of the first matching rule. Candidates are tested strictly in order, because a later condition
+     * may throw.
+     */
     Optional<T> first(Connection connection) {
         List<List<Rule<T>>> candidates = candidates(connection);
         int[] next = new int[candidates.size()];

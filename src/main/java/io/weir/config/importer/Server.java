@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** A target, as far as it has been read. */
+/** An imported server, which becomes a target. */
 final class Server {
 
     private static final Pattern HOST = Pattern.compile("[A-Za-z0-9_.-]{1," + Destination.MAX_HOST_LENGTH + "}");
@@ -16,7 +16,7 @@ final class Server {
     String name = "";
     /** An address or a DNS name. */
     String host = "";
-    /** 0 for the port that the client asked for, plus the offset. */
+    /** The port. 0 means the port that the client connected to, plus {@link #portOffset}. */
     int port;
 
     int portOffset;
@@ -26,14 +26,14 @@ final class Server {
     boolean isOptional;
 
     int maxConnections;
-    /** The keys of its health check; none if it is not checked. */
+    /** The keys of the health check; empty if the server is not checked. */
     Map<String, String> check = Map.of();
 
     Server(Directive origin) {
         this.origin = origin;
     }
 
-    /** Takes an address, with or without brackets, or a name. */
+    /** Sets an address, with or without brackets, or a host name. */
     void setHost(String text) {
         if (text.contains(":") || isNumeric(text)) {
             host = origin.address(text).toString();
@@ -60,7 +60,7 @@ final class Server {
         return (host.contains(":") ? "[" + host + "]" : host) + (atPort == 0 ? "" : ":" + atPort);
     }
 
-    /** The same server as the only one of a pool. */
+    /** A copy for use as the only server of a pool, with the default weight and not as a backup. */
     Server alone() {
         Server copy = new Server(origin);
         copy.name = name;

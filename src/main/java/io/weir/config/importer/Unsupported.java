@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
-/** A directive that is valid in its program, and whose loss breaks something. The message says why, and what to do. */
+/**
+ * A valid directive that Weir cannot reproduce, and that cannot be safely ignored. The message has the reason and
+ * advice.
+ */
 final class Unsupported extends RuntimeException {
 
     private static final long serialVersionUID = 1;

@@ -6,10 +6,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * keepalived's file as it must be beside Weir.
+ * keepalived's file, adapted for running with Weir.
  *
- * @param notifyFifo the FIFO for Weir's {@code :vrrp-notify-fifo}, as EDN; empty if another program reads keepalived's reports
- * @param addresses the addresses that keepalived moves
- * @param notes what the operator should know about this file, a line each
+ * @param notifyFifo the value of Weir's {@code :vrrp-notify-fifo}, as EDN; empty if another program reads keepalived's
+ *     FIFO
+ * @param addresses the VIPs in the file
+ * @param notes remarks for the operator, one line each
  */
 public record VrrpFile(String text, Optional<String> notifyFifo, List<IpAddress> addresses, List<String> notes) {}

@@ -13,7 +13,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** keepalived's file without what Weir replaces, and with the readiness tracking and notifications that Weir needs. */
+/**
+ * Rewrites keepalived's file: removes the parts that Weir replaces, and adds Weir's readiness tracking and
+ * notifications.
+ */
 final class VrrpText {
 
     private static final String FIFO = "/run/weir/vrrp";
@@ -42,7 +45,7 @@ final class VrrpText {
 
     private final Draft draft;
     private final KeepalivedReader reader;
-    /** What is put before each line, by its index. */
+    /** The text to insert before a line, by line index. */
     private final Map<Integer, String> insertions = new HashMap<>();
 
     private final BitSet removed = new BitSet();
@@ -104,7 +107,10 @@ final class VrrpText {
                 .toList();
     }
 
-    /** Rewrites a block without these names, because its entries may share their lines with its braces. */
+    /**
+     * Removes these names from a tracking block. The whole block is rewritten, because entries may share a line with
+     * its braces.
+     */
     private void untrack(Directive block, Set<String> names) {
         if (block.block.stream().noneMatch(entry -> names.contains(entry.keyword()))) {
             return;
@@ -151,8 +157,9 @@ final class VrrpText {
     }
 
     /**
-     * Adds the script that moves the addresses which only Weir's configuration has. They follow the first address of the file. A state
-     * can have only one notify script, so where the file has one already, new addresses move with the next run, within a second.
+     * Adds the weir-vips script, which moves the VIPs that are only in Weir's configuration together with the file's
+     * first VIP. Each state can have only one notify script. If the file already has one, the VIPs move at the script's
+     * next periodic run, within a second.
      *
      * @return the instance that must track the script; empty if the file has no address
      */
@@ -160,7 +167,7 @@ final class VrrpText {
         String command = instances.stream()
                 .flatMap(VrrpText::addresses)
                 .distinct()
-                .map(IpAddress::toString) // as "ip address" prints them, which weir-vips compares
+                .map(IpAddress::toString) // the notation of "ip address", which weir-vips compares with
                 .collect(Collectors.joining(" ", "\"/usr/bin/bash /usr/lib/weir/weir-vips ", "\""));
         Optional<Directive> first = instances.stream()
                 .filter(instance -> addresses(instance).findAny().isPresent())
@@ -186,7 +193,10 @@ final class VrrpText {
                 });
     }
 
-    /** If something breaks, the virtual servers that were not carried over stay, with all that they may need. */
+    /**
+     * Removes the IPVS configuration. If the import breaks, the virtual servers that were not imported stay, with their
+     * groups and settings.
+     */
     private void removeIpvs(List<Directive> top) {
         Set<Directive> carried =
                 draft.services.stream().map(Draft.Service::origin).collect(Collectors.toSet());
@@ -231,7 +241,7 @@ final class VrrpText {
         }
     }
 
-    /** keepalived wants its script security for Weir's script, but that could switch off those that the file has already. */
+    /** Whether the file runs scripts. If so, enable_script_security is not added, because it could disable them. */
     private static boolean hasScripts(List<Directive> top) {
         return top.stream()
                 .filter(block -> !KeepalivedVirtualServers.isOfIpvs(block))

@@ -15,7 +15,10 @@ final class VrrpTracking {
 
     private VrrpTracking() {}
 
-    /** The scripts and tracked processes whose name or command names a program. They fail once that program is stopped. */
+    /**
+     * The scripts and tracked processes that mention the program in their name or command. They fail once it is
+     * stopped.
+     */
     static List<Directive> of(String program, List<Directive> top) {
         return definitions(top)
                 .filter(definition -> Stream.concat(Stream.of(definition), definition.block.stream())
@@ -36,7 +39,10 @@ final class VrrpTracking {
         return top.stream().filter(directive -> Patterns.matches(directive.keyword(), DEFINITIONS));
     }
 
-    /** A backup waits for three adverts and for (256 - priority) / 256 of one more (RFC 5798, section 6.1). This assumes a priority of 100. */
+    /**
+     * Estimates the failover time. A backup waits for 3 + (256 - priority) / 256 advert intervals (RFC 5798, section
+     * 6.1), which is 3.6 at priority 100.
+     */
     static Optional<String> failoverPause(List<Directive> instances) {
         return instances.stream()
                 .map(instance -> instance.all("advert_int")

@@ -1,6 +1,6 @@
 /**
- * Turns the files of keepalived, HAProxy and nginx into Weir's. A reader for each program makes a tree of directives. Each directive is
- * then carried into a draft, or has no meaning here, or gets a remark: one that no code knows counts as breaking. It knows the model's
- * value types, and writes text.
+ * Converts the files of keepalived, HAProxy and nginx to Weir's. A reader for each program builds a tree of directives.
+ * Each directive is then converted, ignored as irrelevant, or reported with a remark; an unknown one counts as
+ * breaking. This package uses only the model, and produces text.
  */
 package io.weir.config.importer;
