@@ -35,7 +35,7 @@ final class BadInputTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> every_mistake_is_named_with_its_path_and_line() {
+    Stream<DynamicTest> every_mistake_is_reported_with_its_path_and_line() {
         return Arrays.stream(TestFiles.resource("bad-input.txt").split("(?m)^## "))
                 .skip(1)
                 .map(Scenario::parse)

@@ -118,7 +118,7 @@ class ChangesTest {
     }
 
     @Test
-    void the_same_has_no_changes_and_what_differs_has_some_both_ways() {
+    void equal_configurations_have_no_changes_and_differences_are_symmetric() {
         Seed.times(100, random -> {
             Desired one = new RandomConfig(random.nextLong()).desired();
             Desired other = new RandomConfig(random.nextLong()).desired();
@@ -141,7 +141,7 @@ class ChangesTest {
     }
 
     @Test
-    void a_changed_value_is_whole_and_only_a_huge_new_one_is_cut() {
+    void the_detailed_line_truncates_a_huge_added_value_but_not_a_changed_one() {
         String same = "x".repeat(2000);
 
         assertThat(new Change("a", Optional.of(same + 1), Optional.of(same + 2), false).detailedLine())
@@ -151,7 +151,7 @@ class ChangesTest {
     }
 
     @Test
-    void the_line_for_programs_cuts_both_values_after_100_characters() {
+    void the_short_line_truncates_both_values_at_100_characters() {
         String same = "x".repeat(100);
 
         assertThat(new Change("a", Optional.of(same + 1), Optional.of(same + 2), false).line())

@@ -23,7 +23,7 @@ final class ConfigPartsTest {
             ConfigParts.proxy(Map.of("name", "web", "listen", LISTEN, "default-target", TARGET), Settings.DEFAULT);
 
     @Test
-    void a_configuration_is_the_same_when_its_keywords_have_become_strings() {
+    void a_configuration_round_trips_through_its_json_form() {
         Seed.times(200, random -> {
             var desired = new RandomConfig(random.nextLong()).desired();
             Edn document = PlainTree.edn(plain(ConfigTree.of(desired)));
@@ -47,7 +47,7 @@ final class ConfigPartsTest {
     }
 
     @Test
-    void a_part_is_read_and_its_errors_have_paths_that_begin_at_it() {
+    void error_paths_are_relative_to_the_parsed_part() {
         Proxy proxy =
                 ConfigParts.proxy(Map.of("name", "web", "listen", LISTEN, "default-target", TARGET), Settings.DEFAULT);
         assertThat(proxy.defaultGroup()).isEqualTo(ConfigParts.group(TARGET, Settings.DEFAULT, proxy));
@@ -64,7 +64,7 @@ final class ConfigPartsTest {
     }
 
     @Test
-    void a_target_that_is_there_twice_is_said_without_a_line() {
+    void a_duplicate_target_in_json_is_reported_by_path_instead_of_line() {
         Map<String, Object> half = Map.of("ip", "10.0.0.1", "port", 80, "weight", 50);
         assertThatThrownBy(() -> ConfigParts.group(List.of(half, half), Settings.DEFAULT, ON_80))
                 .hasMessage("[1]: 10.0.0.1:80 is in this group twice, first as [0]");

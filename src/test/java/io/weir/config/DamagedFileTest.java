@@ -33,20 +33,20 @@ class DamagedFileTest {
                 ":settings | :setings",
                 "\"10.0.0.1\" | 10.0.0.1"
             })
-    void an_error_leaves_the_location_of_the_node_known(String right, String wrong) {
+    void the_node_is_located_despite_an_error_in_the_file(String right, String wrong) {
         assertThat(DamagedFile.location(FILE.replace(right, wrong)))
                 .isEqualTo(NodeLocation.of(ConfigFile.parse(FILE, "weir.edn").settings()));
     }
 
     @Test
-    void a_wrong_value_spoils_no_other() {
+    void an_invalid_value_does_not_affect_the_other_keys() {
         NodeLocation found = DamagedFile.location(FILE.replace("\"192.0.2.1\"", "true"));
         assertThat(found.adminApi().port()).isEqualTo(9000);
         assertThat(found.adminApi().apiKey()).contains("correct-{horse");
     }
 
     @Test
-    void no_admin_api_is_made_up() {
+    void a_missing_or_disabled_admin_api_stays_disabled() {
         assertThat(DamagedFile.location("{:proxies [").adminApi().enabled()).isFalse();
         assertThat(DamagedFile.location(FILE.replace(":enabled true", ":enabled false"))
                         .adminApi()

@@ -10,14 +10,14 @@ import org.junit.jupiter.api.Test;
 final class DefaultsTest {
 
     @Test
-    void the_defaults_are_what_a_file_without_settings_says() {
+    void a_file_without_settings_gets_the_defaults() {
         assertThat(ConfigFile.parse("{:proxies []}", "config.edn")).isEqualTo(new Desired(List.of(), Settings.DEFAULT));
         assertThat(ConfigFile.parse("{:proxies [] :settings {:admin-api {:api-key nil}}}", "config.edn"))
                 .isEqualTo(new Desired(List.of(), Settings.DEFAULT));
     }
 
     @Test
-    void a_record_that_holds_a_key_does_not_print_it() {
+    void to_string_hides_the_api_key() {
         Desired desired =
                 ConfigFile.parse("{:proxies [] :settings {:admin-api {:api-key \"do-not-show\"}}}", "config.edn");
         assertThat(desired.settings().control().adminApi().apiKey()).contains("do-not-show");

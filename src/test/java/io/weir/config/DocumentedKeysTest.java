@@ -24,7 +24,7 @@ final class DocumentedKeysTest {
     private static final Pattern ROW = Pattern.compile("(?m)^\\| `:.*$");
 
     @TestFactory
-    Stream<DynamicTest> a_table_has_a_row_for_each_key_that_says_what_the_declaration_says() throws IOException {
+    Stream<DynamicTest> the_manual_has_a_matching_row_for_each_declared_key() throws IOException {
         Map<String, List<Row>> page = TABLE.matcher(Files.readString(Path.of("docs/configuration.md")))
                 .results()
                 .collect(Collectors.toMap(table -> table.group(1), table -> rows(table.group(2))));
@@ -32,7 +32,7 @@ final class DocumentedKeysTest {
                 .map(table -> DynamicTest.dynamicTest(table.getKey(), () -> {
                     List<Row> written = page.getOrDefault(table.getKey(), List.of());
                     assertThat(table.getValue())
-                            .filteredOn(row -> written.stream().noneMatch(found -> says(found, row)))
+                            .filteredOn(row -> written.stream().noneMatch(found -> agrees(found, row)))
                             .as("rows that " + table.getKey() + " in docs/configuration.md lacks")
                             .isEmpty();
                     assertThat(written)
@@ -50,7 +50,7 @@ final class DocumentedKeysTest {
         return new Row(cells[0].replace("`", ""), cells[1], cells[2]);
     }
 
-    private static boolean says(Row found, Row declared) {
+    private static boolean agrees(Row found, Row declared) {
         return found.key().equals(declared.key())
                 && begins(found.meaning(), declared.meaning())
                 && begins(found.missing(), required(declared));

@@ -39,7 +39,7 @@ class FilePathsTest {
     }
 
     @Test
-    void each_file_that_another_one_shall_replace_is_refused_by_its_key() {
+    void each_changed_file_path_is_refused_under_its_key() {
         assertThat(FilePaths.moved(with(""), with(ALL))).hasSize(9);
         assertThat(FilePaths.moved(with(ALL), with(ALL.replace("\"log\"", "\"/etc/cron.d/x\""))))
                 .containsOnlyKeys("settings.access-log.path")
@@ -49,7 +49,7 @@ class FilePathsTest {
     }
 
     @Test
-    void the_same_files_and_none_are_taken() {
+    void unchanged_and_omitted_file_paths_are_accepted() {
         assertThat(FilePaths.moved(with(ALL), with(ALL))).isEmpty();
         assertThat(FilePaths.moved(with(ALL), with(""))).isEmpty();
     }

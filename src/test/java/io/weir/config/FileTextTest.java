@@ -38,7 +38,7 @@ final class FileTextTest {
     }
 
     @Test
-    void a_file_of_any_size_is_refused_before_it_is_parsed() throws IOException {
+    void a_huge_file_is_refused_before_it_is_parsed() throws IOException {
         Path file = folder.resolve("huge.edn");
         try (RandomAccessFile sparse = new RandomAccessFile(file.toFile(), "rw")) {
             sparse.setLength(1L << 33);

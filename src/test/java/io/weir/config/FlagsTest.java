@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 final class FlagsTest {
 
     @Test
-    void flags_say_what_a_file_of_one_proxy_says() {
+    void flags_give_the_same_configuration_as_a_file_with_one_proxy() {
         Desired fromFile = ConfigFile.parse("""
                 {:proxies [{:name "default"
                             :listen {:interfaces ["eth0" "eth1"] :port 443}
@@ -33,7 +33,7 @@ final class FlagsTest {
     }
 
     @Test
-    void all_wrong_flags_are_named_at_once() {
+    void all_invalid_flags_are_reported_at_once() {
         assertThatThrownBy(() -> new Flags(List.of(), 0, "10.0.0.1").desired())
                 .isInstanceOf(ConfigException.class)
                 .hasMessage("""

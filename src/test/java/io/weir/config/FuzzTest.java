@@ -9,7 +9,7 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Broken files always cause readable errors, and no exceptions. */
+/** Broken files always cause a ConfigException with readable errors, and never another exception. */
 final class FuzzTest {
 
     private static final List<String> DOCUMENTS = Stream.concat(
@@ -63,7 +63,7 @@ final class FuzzTest {
             "~");
 
     @Test
-    void a_mutated_file_is_accepted_or_refused_and_nothing_else() {
+    void a_mutated_file_is_either_accepted_or_refused_with_readable_errors() {
         Seed.times(5000, FuzzTest::mutated);
     }
 
@@ -76,11 +76,11 @@ final class FuzzTest {
     }
 
     @Test
-    void text_that_was_never_a_file_is_refused() {
-        Seed.times(2000, FuzzTest::neverAFile);
+    void random_tokens_never_crash_the_parser() {
+        Seed.times(2000, FuzzTest::randomTokens);
     }
 
-    private static void neverAFile(Random random) {
+    private static void randomTokens(Random random) {
         StringBuilder text = new StringBuilder();
         for (int i = random.nextInt(60); i >= 0; i--) {
             text.append(PIECES.get(random.nextInt(PIECES.size()))).append(random.nextBoolean() ? " " : "");

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 final class HostileTextTest {
 
     @Test
-    void depth_and_length_are_bounded() {
+    void nesting_depth_and_token_length_are_limited() {
         for (String opening : List.of("[", "{", "(", "#{", "#_ ", "[#a ", "{:a ", "#:a{:b ", "#_ [")) {
             assertThatThrownBy(() -> ConfigFile.parse(opening.repeat(500_000), "config.edn"))
                     .isInstanceOf(ConfigException.class)
@@ -32,7 +32,7 @@ final class HostileTextTest {
     }
 
     @Test
-    void errors_without_end_are_counted_and_not_kept() {
+    void errors_beyond_the_first_thousand_are_only_counted() {
         ConfigException refused = catchThrowableOfType(
                 ConfigException.class, () -> ConfigFile.parse("{:proxies [" + "1\n".repeat(5000) + "]}", "config.edn"));
         assertThat(refused.lines())
@@ -44,7 +44,7 @@ final class HostileTextTest {
     }
 
     @Test
-    void values_without_end_are_refused() {
+    void more_than_a_million_values_are_refused() {
         assertThatThrownBy(() -> ConfigFile.parse("{:proxies [" + "1 ".repeat(1_000_000) + "]}", "config.edn"))
                 .hasMessage("config.edn:1: more than 1000000 values");
     }

@@ -25,12 +25,12 @@ class OtherFormatTest {
                 "[{\"name\": \"web\"}]",
                 "{\"proxies\": [{\"name\": \"web\","
             })
-    void json_is_named_with_what_to_write_instead(String text) {
+    void json_is_recognized_and_the_error_shows_the_edn_form(String text) {
         assertThat(refused(text).lines()).containsExactly("lb.json:1: " + JSON);
     }
 
     @Test
-    void the_line_is_that_of_the_first_key() {
+    void the_error_has_the_line_of_the_first_key() {
         assertThat(refused("\n{\n\n  \"proxies\": []}\n").lines()).containsExactly("lb.json:4: " + JSON);
         assertThat(refused("\n# balancer\nproxies:\n").lines()).containsExactly("lb.json:3: " + YAML);
     }
@@ -44,7 +44,7 @@ class OtherFormatTest {
                 "settings: {max-connections: 5}",
                 "\"proxies\":\n- name: web\n"
             })
-    void yaml_is_named_with_what_to_write_instead(String text) {
+    void yaml_is_recognized_and_the_error_shows_the_edn_form(String text) {
         assertThat(refused(text).lines()).containsExactly("lb.json:1: " + YAML);
     }
 
@@ -59,12 +59,12 @@ class OtherFormatTest {
                 "proxies",
                 "# proxies: none\n"
             })
-    void what_is_meant_as_edn_keeps_its_own_errors(String text) {
+    void broken_edn_is_not_mistaken_for_json_or_yaml(String text) {
         assertThat(refused(text).getMessage()).doesNotContain("looks like");
     }
 
     @Test
-    void a_long_text_of_brackets_or_comments_is_told_at_once() {
+    void a_long_text_of_brackets_or_comments_is_refused_with_an_ordinary_error() {
         assertThat(refused("[".repeat(100_000)).getMessage()).contains("nested deeper");
         assertThat(refused("#\n".repeat(100_000)).errors()).hasSize(1);
     }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-/** The published examples must stay valid, letter by letter. */
+/** The published examples must stay valid without any edit. */
 final class PublishedExamplesTest {
 
     private static final String NAME = ":name \"example\"";
@@ -52,7 +52,7 @@ final class PublishedExamplesTest {
                         assertThat(desired.proxies().getFirst().sniRoutes()).isNotEmpty());
     }
 
-    /** Completes a fragment to the smallest valid configuration. The fragment's folder tells its kind. */
+    /** Completes a fragment to the smallest valid configuration. The name of its folder is the kind of fragment. */
     private static String complete(Path file) {
         String text = TestFiles.read(file);
         return switch (file.getParent().getFileName().toString()) {

@@ -173,7 +173,7 @@ final class RandomConfig {
         return new Endpoint(address, Optional.empty(), open && random.nextBoolean() ? 0 : port());
     }
 
-    /** A target without a port has none to check. */
+    /** A check of type NONE, for a target that has no port to check. */
     private HealthCheck noCheck() {
         HealthCheck check = check();
         return new HealthCheck(

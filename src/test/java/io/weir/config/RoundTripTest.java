@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 final class RoundTripTest {
 
     @Test
-    void what_is_written_reads_back_equal() {
+    void random_configurations_round_trip_through_text() {
         Seed.times(200, random -> {
             Desired desired = new RandomConfig(random.nextLong()).desired();
             assertThat(ConfigFile.parse(ConfigText.of(desired), "written.edn")).isEqualTo(desired);

@@ -47,7 +47,7 @@ final class RunConditionsTest {
     }
 
     @Test
-    void what_is_switched_off_or_says_the_default_runs() {
+    void disabled_sections_and_default_values_are_runnable() {
         ConfigFile file = ConfigFile.read("""
                 {:proxies [{:name "web"
                             :listen {:interfaces ["eth0"] :port 443 :address "192.0.2.1" :protocols [:tcp]}
@@ -70,7 +70,7 @@ final class RunConditionsTest {
     }
 
     @Test
-    void a_configuration_that_was_not_written_in_a_file_is_refused_without_lines() {
+    void errors_of_a_configuration_without_a_file_have_no_line_numbers() {
         Desired desired = ConfigFile.parse(EVERY_FEATURE.replace(" :insecure true", ""), "config.edn");
         assertThat(RunConditions.violated(desired, Lines.NONE))
                 .hasSize(1)
@@ -91,14 +91,14 @@ final class RunConditionsTest {
         "':keyring-file \"/etc/weir/keyring\"', false",
         "':insecure true', false"
     })
-    void a_cluster_that_anyone_could_join_passes_the_check_and_does_not_run(String keys, boolean refused) {
+    void an_unprotected_cluster_parses_but_is_not_runnable(String keys, boolean refused) {
         List<String> refusals = refusals("{:proxies [] :settings {:cluster {:enabled true " + keys + "}}}");
         assertThat(refusals.stream().anyMatch(line -> line.contains("anyone can join")))
                 .isEqualTo(refused);
     }
 
     @Test
-    void files_that_cannot_be_read_are_said_to_be_so() {
+    void an_unreadable_file_is_reported_with_the_reason() {
         assertThatThrownBy(() -> ConfigFile.load(Path.of("no/such.edn")))
                 .isInstanceOf(ConfigException.class)
                 .hasMessage("no/such.edn: there is no such file");

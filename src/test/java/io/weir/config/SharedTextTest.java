@@ -36,13 +36,13 @@ class SharedTextTest {
     }
 
     @Test
-    void what_stood_around_an_own_setting_stays_apart() {
+    void removing_a_local_setting_keeps_its_neighbours_separated() {
         assertThat(SharedText.of("{:proxies [] :settings {:udp-timeout-sec 9 :pin-path \"/x\":syn-timeout-sec 7}}"))
                 .contains("{:udp-timeout-sec 9 :syn-timeout-sec 7}");
     }
 
     @Test
-    void a_revision_has_the_comments_and_nothing_of_the_node() {
+    void a_revision_keeps_comments_and_omits_local_settings() {
         assertThat(shared)
                 .contains(";; The shop.", "; old", ":udp-timeout-sec 40 ; for games")
                 .doesNotContain("api-key", ":revisions");
@@ -61,8 +61,8 @@ class SharedTextTest {
             :port 25}}]                | :port 25}} {:name "dns" :listen {:port 53} :default-target "10.0.0.7:53"}]
             :udp-timeout-sec 40        | :udp-timeout-sec 50
             """)
-    void a_change_is_made_in_place(String old, String young) {
-        String wanted = shared.replace(old, young);
+    void a_change_patches_the_text_and_keeps_its_comments(String old, String replacement) {
+        String wanted = shared.replace(old, replacement);
         Desired after = read(wanted);
 
         String text = SharedText.changed(shared, before, after, this::read);
@@ -81,8 +81,8 @@ class SharedTextTest {
             :udp-timeout-sec 40 | :pin-path "/sys/fs/bpf/other"             | is each node's own
             :listen {:port 80}  | :listen {:port 80} :deny {:file "/etc/x"} | only files in the directory
             """)
-    void a_revision_cannot_reach_what_is_the_nodes_own(String old, String young, String why) {
-        assertThatThrownBy(() -> read(shared.replace(old, young)))
+    void a_revision_cannot_change_local_settings_or_name_foreign_files(String old, String replacement, String why) {
+        assertThatThrownBy(() -> read(shared.replace(old, replacement)))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContainingAll("new.edn:", why);
     }

@@ -15,11 +15,11 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What can be left out of a file, and what is said about it. */
+/** Short forms and omitted keys in a configuration file. */
 class ShortFormsTest {
 
     @Test
-    void a_pair_of_servers_is_one_line() {
+    void targets_written_as_strings_equal_their_long_form() {
         assertThat(
                         proxy(
                                 ":listen {:port 80} :default-target [\"10.0.0.1:8080\" \"[2001:db8::1]:80\" \"db.example.com:5432\"]"))
@@ -30,7 +30,7 @@ class ShortFormsTest {
     }
 
     @Test
-    void with_interfaces_and_no_address_a_listener_still_takes_what_is_routed_through() {
+    void a_listener_with_interfaces_and_no_address_also_matches_routed_traffic() {
         assertThat(proxy(":listen {:interfaces [\"eth0\"] :port 80} :default-target \"10.0.0.1:80\"")
                         .listen()
                         .isLocal())
@@ -38,7 +38,7 @@ class ShortFormsTest {
     }
 
     @Test
-    void a_file_of_prefixes_is_read_as_people_save_it(@TempDir Path directory) throws IOException {
+    void a_prefix_file_may_have_comments_crlf_and_utf_16(@TempDir Path directory) throws IOException {
         Path list = Files.writeString(
                 directory.resolve("list"),
                 "\uFEFF# ours\r\n10.0.0.0/8 # office\r\n\r\n  2001:db8::1\t\r\n",

@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Small files that stand for large configurations. */
+/** Small files that expand to large configurations. */
 class SizesTest {
 
     private static final long MIB = 1 << 20;
@@ -40,7 +40,7 @@ class SizesTest {
     }
 
     @Test
-    void interfaces_times_ports_are_refused_before_they_are_multiplied_out() {
+    void too_many_listeners_are_refused_before_they_are_created() {
         assertThatThrownBy(() -> ConfigFile.parse("{:proxies [" + proxy(1, 5000, 5000) + "]}", "weir.edn"))
                 .hasMessageStartingWith(
                         "weir.edn:1: proxies[0].listen: 50000000 listeners are too many: the data path holds 65536");
@@ -49,7 +49,7 @@ class SizesTest {
     }
 
     @Test
-    void what_targets_inherit_counts_for_the_heap() {
+    void inherited_check_settings_count_in_the_heap_estimate() {
         assertThat(HeapNeed.shortage(inheriting("/"), 0, 64 * MIB)).isEmpty();
         assertThat(HeapNeed.shortage(inheriting("/"), 64 * MIB, 64 * MIB)).isPresent();
         assertThat(HeapNeed.shortage(inheriting("/".repeat(60_000)), 0, 64 * MIB)
@@ -58,7 +58,7 @@ class SizesTest {
     }
 
     @Test
-    void a_running_configuration_is_read_back_although_its_text_is_larger_than_a_file_may_be(@TempDir Path directory)
+    void a_written_configuration_is_read_back_even_above_the_file_size_limit(@TempDir Path directory)
             throws IOException {
         Desired desired = inheriting("/".repeat(45_000));
         Path file = Files.writeString(directory.resolve("running.edn"), ConfigText.compact(desired));
@@ -67,7 +67,7 @@ class SizesTest {
     }
 
     @Test
-    void each_address_of_a_name_counts_for_the_heap_in_each_proxy() {
+    void resolved_addresses_count_once_per_proxy_in_the_heap_estimate() {
         String proxy =
                 "{:name \"p%d\" :listen {:interfaces [\"eth0\"] :port %<d} :default-target {:host \"web\" :port 80}}";
         Desired desired = ConfigFile.parse("{:proxies " + many(100, proxy::formatted) + "}", "weir.edn");

@@ -12,7 +12,7 @@ import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What is said of a valid file with SNI routes. Errors are in {@code bad-input.txt}. */
+/** Warnings, notes and changes for a valid file with SNI routes. Errors are in {@code bad-input.txt}. */
 class SniRoutesInFileTest {
 
     private static final String FILE = """
@@ -25,7 +25,7 @@ class SniRoutesInFileTest {
     private final ConfigFile file = ConfigFile.read(FILE, "tls.edn");
 
     @Test
-    void their_targets_are_looked_at_like_all_others() {
+    void targets_of_sni_routes_are_included_in_hosts_and_warnings() {
         assertThat(file.hosts()).containsValue("app.example");
         assertThat(file.warnings())
                 .singleElement()
@@ -42,7 +42,7 @@ class SniRoutesInFileTest {
     }
 
     @Test
-    void another_spelling_is_no_change_and_another_name_is() {
+    void route_names_are_compared_after_normalization() {
         assertThat(changesTo("A.Example.")).isEmpty();
         assertThat(changesTo("b.example"))
                 .extracting(Change::path)
@@ -50,7 +50,7 @@ class SniRoutesInFileTest {
     }
 
     @Test
-    void the_first_route_and_the_last_are_reported_by_name() {
+    void adding_the_first_route_or_removing_the_last_is_reported_by_name() {
         Desired with = file.desired();
         Desired without = new Desired(List.of(with.proxies().getFirst().withSniRoutes(List.of())), with.settings());
         assertThat(List.of(Changes.between(without, with), Changes.between(with, without)))
@@ -64,7 +64,7 @@ class SniRoutesInFileTest {
     }
 
     @Test
-    void the_first_route_without_room_is_named() {
+    void the_first_route_above_the_limit_is_reported() {
         Proxy one = file.runnable().proxies().getFirst();
         Proxy many = one.withSniRoutes(
                 Collections.nCopies(SniRoute.MAX_ROUTES, one.sniRoutes().getFirst()));

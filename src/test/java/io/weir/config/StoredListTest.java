@@ -37,7 +37,7 @@ class StoredListTest {
     }
 
     @Test
-    void a_revision_in_the_first_format_has_its_list_without_the_file() {
+    void a_list_stored_in_format_1_is_read_without_its_file() {
         assertThat(StoredList.attach(TEXT, List.of(StoredList.of(LIST, "lb 1", 1_790_000_000_000L))))
                 .isEqualTo(TEXT + FORMAT_1);
         assertThat(allowed(TEXT + FORMAT_1)).isEqualTo(LIST.all());
@@ -45,7 +45,7 @@ class StoredListTest {
     }
 
     @Test
-    void an_earlier_version_may_move_the_line_to_the_top() {
+    void a_stored_list_is_also_found_at_the_top_of_the_text() {
         assertThat(allowed(FORMAT_1 + TEXT)).isEqualTo(LIST.all());
     }
 

@@ -29,7 +29,7 @@ final class AddressTest {
         "0.0.0.0, 0.0.0.0",
         "255.255.255.255, 255.255.255.255"
     })
-    void an_address_is_written_as_rfc_5952_asks(String text, String written) {
+    void addresses_are_formatted_according_to_rfc_5952(String text, String written) {
         assertThat(IpAddress.parse(text)).hasToString(written);
         assertThat(IpAddress.parse(written)).isEqualTo(IpAddress.parse(text));
     }
@@ -63,7 +63,7 @@ final class AddressTest {
                 "10.0.0.0/8",
                 "\u0661.2.3.4"
             })
-    void what_is_no_literal_is_refused(String text) {
+    void invalid_addresses_are_refused(String text) {
         assertThatThrownBy(() -> IpAddress.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("'" + text + "' is no IP address");
@@ -71,7 +71,7 @@ final class AddressTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"::ffff:192.0.2.1", "::FFFF:192.0.2.1", "::ffff:c000:201", "0:0:0:0:0:ffff:c000:201"})
-    void an_ipv4_mapped_address_is_refused_with_the_address_to_write(String text) {
+    void an_ipv4_mapped_address_is_refused_and_the_ipv4_form_is_suggested(String text) {
         assertThatThrownBy(() -> IpAddress.parse(text))
                 .hasMessage("'" + text + "' is an IPv4-mapped address: write '192.0.2.1'");
     }
@@ -97,7 +97,7 @@ final class AddressTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"10.0.0.0/33", "::/129", "10.0.0.0/", "10.0.0.0/-1", "10.0.0.0/8/8", "/8", "10.0.0.0/+8", "a/8"})
-    void what_is_no_prefix_is_refused(String text) {
+    void invalid_prefixes_are_refused(String text) {
         assertThatThrownBy(() -> Cidr.parse(text)).isInstanceOf(IllegalArgumentException.class);
     }
 
@@ -111,13 +111,13 @@ final class AddressTest {
         "2001:db8::/65, 2001:db8::8000:0:0:1, false",
         "::/0, ffff::, true"
     })
-    void a_prefix_contains_its_own_family_only(String prefix, String address, boolean contained) {
+    void a_prefix_contains_only_matching_addresses_of_its_own_family(String prefix, String address, boolean contained) {
         assertThat(Cidr.parse(prefix).contains(IpAddress.parse(address))).isEqualTo(contained);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.1:80", "[2001:db8::1]:65535", "[fe80::1%eth0]:1"})
-    void an_endpoint_reads_back_what_it_writes(String text) {
+    void endpoints_survive_parsing_and_formatting(String text) {
         assertThat(Endpoint.parse(text)).hasToString(text);
     }
 
@@ -143,7 +143,7 @@ final class AddressTest {
                 "[fe80::1%a/b]:80",
                 "a:80"
             })
-    void what_is_no_endpoint_is_refused(String text) {
+    void invalid_endpoints_are_refused(String text) {
         assertThatThrownBy(() -> Endpoint.parse(text)).isInstanceOf(IllegalArgumentException.class);
     }
 
@@ -162,7 +162,7 @@ final class AddressTest {
         "fec0::1, plain",
         "::2, plain"
     })
-    void an_address_knows_what_it_is_for(String text, String purpose) {
+    void loopback_link_local_unspecified_and_multicast_addresses_are_recognized(String text, String purpose) {
         IpAddress address = IpAddress.parse(text);
         assertThat(address.isLoopback()).isEqualTo(purpose.equals("loopback"));
         assertThat(address.isLinkLocal()).isEqualTo(purpose.equals("link-local"));

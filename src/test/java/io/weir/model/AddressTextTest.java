@@ -9,11 +9,11 @@ import org.junit.jupiter.api.Test;
 final class AddressTextTest {
 
     @Test
-    void text_and_bytes_of_any_address_read_back() {
+    void random_addresses_round_trip_through_text_and_bytes() {
         Seed.times(2000, random -> readBack(groups(random), groups(random)));
     }
 
-    /** Four groups of 16 bits, of which many are zero, or all ones: what the short forms are about. */
+    /** Four 16-bit groups, many of them zero, to exercise the "::" notation. */
     private static long groups(Random random) {
         long groups = 0;
         for (int i = 0; i < 4; i++) {

@@ -37,13 +37,13 @@ class AlignmentTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("changes")
-    void an_element_has_its_position_of_before(String what, List<?> before, List<?> after, int[] positions) {
+    void each_element_is_mapped_to_its_index_in_the_earlier_list(String what, List<?> before, List<?> after, int[] positions) {
         assertThat(Alignment.of(before, after)).as(what).isEqualTo(positions);
     }
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-    void any_two_lists_agree_with_a_search(long seed) {
+    void random_lists_give_the_same_result_as_a_linear_search(long seed) {
         Random random = new Random(seed);
         List<Object> all =
                 new ArrayList<>(Stream.generate(Object::new).limit(20).toList());

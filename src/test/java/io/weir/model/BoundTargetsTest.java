@@ -20,20 +20,20 @@ class BoundTargetsTest {
 
     @ParameterizedTest
     @EnumSource(XdpMode.class)
-    void every_mode_reaches_them(XdpMode mode) {
+    void link_local_targets_are_valid_in_every_xdp_mode(XdpMode mode) {
         List<Proxy> proxies = List.of(proxy("a", List.of("front"), "fe80::1%back", "::1"));
         assertThat(found(proxies, Settings.DEFAULT.withXdpMode(mode))).isEmpty();
     }
 
     @Test
-    void replies_of_an_interface_that_the_settings_leave_out_contradict_them() {
+    void a_link_local_target_outside_the_reply_interfaces_is_refused() {
         List<Proxy> proxies = List.of(proxy("a", List.of("front"), "fe80::1%back", "::1"));
         assertThat(found(proxies, Settings.DEFAULT.withReplyInterfaces(Optional.of(List.of("front")))))
                 .containsExactly(new LinkLocal(0, BACK, Why.REPLIES_MISSED));
     }
 
     @Test
-    void targets_that_only_their_zones_tell_apart_contradict_each_other() {
+    void targets_that_differ_only_in_their_zone_are_refused() {
         assertThat(found(
                         List.of(
                                 proxy("a", List.of("front"), "fe80::1%back"),

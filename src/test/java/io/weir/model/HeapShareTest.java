@@ -12,7 +12,7 @@ class HeapShareTest {
     private final HeapShare share = new HeapShare(8 * MIB);
 
     @Test
-    void requests_run_side_by_side_until_the_share_is_taken() {
+    void requests_run_in_parallel_until_the_budget_is_used_up() {
         HeapShare.Lease first = share.take(5 * MIB, Duration.ZERO).orElseThrow();
         assertThat(share.take(3 * MIB, Duration.ZERO)).isPresent();
         assertThat(share.take(MIB, Duration.ZERO)).isEmpty();
@@ -21,7 +21,7 @@ class HeapShareTest {
     }
 
     @Test
-    void one_that_needs_more_than_all_runs_alone() {
+    void a_request_larger_than_the_budget_runs_alone() {
         HeapShare.Lease small = share.take(1, Duration.ZERO).orElseThrow();
         assertThat(share.take(Long.MAX_VALUE, Duration.ZERO)).isEmpty();
         small.close();

@@ -14,7 +14,7 @@ class LogPauseTest {
     private final List<String> written = new ArrayList<>();
 
     @Test
-    void a_line_comes_at_once_and_the_next_after_the_pause_with_the_number_left_out() {
+    void messages_within_the_pause_are_suppressed_and_counted() {
         for (int i = 0; i < 25; i++) {
             pause.write(written::add);
             now++;

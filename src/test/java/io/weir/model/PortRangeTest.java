@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class PortRangeTest {
 
     @Test
-    void the_blocks_of_a_range_are_its_ports_in_order_and_at_most_thirty() {
+    void a_range_splits_into_at_most_thirty_aligned_blocks() {
         Seed.times(200, random -> {
             int first = random.nextInt(1, 65536);
             PortRange range = new PortRange(first, random.nextInt(first, 65536));
@@ -32,7 +32,7 @@ class PortRangeTest {
     }
 
     @Test
-    void a_listener_has_its_ports_sorted_and_each_once() {
+    void a_listener_sorts_its_ports_and_refuses_overlaps() {
         Listen listen = listen(PortRange.parse("10000-10100"), PortRange.of(5060));
         assertThat(listen.portsText()).isEqualTo("5060,10000-10100");
         assertThat(listen.port()).isEqualTo(5060);
@@ -48,7 +48,7 @@ class PortRangeTest {
     }
 
     @Test
-    void a_target_without_a_port_is_named_and_found_by_its_address_and_any() {
+    void a_target_without_a_port_is_written_and_parsed_with_the_port_any() {
         for (String text : List.of("10.0.0.1:any", "[2001:db8::1]:any", "[fe80::1%eth0]:any", "10.0.0.1:80")) {
             assertThat(Endpoint.parseTarget(text)).hasToString(text);
         }

@@ -19,7 +19,7 @@ class ProxyTest {
     private final Proxy retrying = plain.with(RETRIES, 2);
 
     @Test
-    void proxies_differ_by_an_option_unless_it_has_its_default() {
+    void options_count_for_equality_and_a_default_value_equals_an_unset_option() {
         assertThat(plain.option(RETRIES)).isZero();
         assertThat(retrying).isNotEqualTo(plain).isNotEqualTo(plain.with(RETRIES, 3));
         assertThat(retrying).isEqualTo(plain.with(RETRIES, 2)).asString().contains("retries=2");
@@ -29,7 +29,7 @@ class ProxyTest {
     }
 
     @Test
-    void a_changed_proxy_keeps_its_own_options_and_takes_no_others() {
+    void a_copy_keeps_its_options_and_never_takes_those_of_another_proxy() {
         assertThat(List.of(
                         retrying.withDefaultGroup(GROUP),
                         retrying.withSourceRoutes(List.of()),
@@ -40,7 +40,7 @@ class ProxyTest {
     }
 
     @Test
-    void a_program_that_knows_no_options_takes_a_proxy_apart_and_together_without_losing_them() {
+    void rebuilding_a_proxy_from_its_record_pattern_keeps_its_options() {
         Proxy copy = switch (retrying) {
             case Proxy(var name, var listen, var group, var sources, var names, var sticky, var breaker, var action) ->
                 new Proxy(name, listen, group, sources, names, sticky, breaker, action);

@@ -35,7 +35,7 @@ class ServerNameTest {
         "😀.example, xn--e28h.example",
         "' a.example\u00a0', a.example"
     })
-    void a_name_is_kept_as_clients_send_it(String typed, String sent) {
+    void names_are_normalized_to_the_form_that_clients_send(String typed, String sent) {
         assertThat(SniRoute.normalised(typed)).isEqualTo(sent);
         assertThat(SniRoute.normalised(sent)).isEqualTo(sent);
     }
@@ -70,14 +70,14 @@ class ServerNameTest {
         "xn--bü.example, partly encoded",
         "aא.example, directions"
     })
-    void an_impossible_name_is_refused_with_what_is_wrong(String typed, String why) {
+    void an_invalid_name_is_refused_with_the_reason(String typed, String why) {
         assertThatThrownBy(() -> SniRoute.normalised(typed))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContainingAll("'" + typed + "'", why, "write ");
     }
 
     @Test
-    void lengths_count_as_encoded_and_with_the_wildcard() {
+    void length_limits_apply_to_the_encoded_name_including_the_wildcard() {
         String longest = ("a".repeat(63) + ".").repeat(3) + "a".repeat(61);
         assertThat(SniRoute.normalised(longest + ".")).isEqualTo(longest);
         assertThatThrownBy(() -> SniRoute.normalised("*." + longest.substring(1)))
@@ -86,7 +86,7 @@ class ServerNameTest {
     }
 
     @Test
-    void letters_whose_rules_have_not_changed_since_2003_are_encoded_as_by_the_jdk() {
+    void encoding_matches_the_jdk_for_letters_unchanged_since_idna_2003() {
         String letters = "abcXYZäÖéñжЯλ例え한ก";
         Seed.times(500, random -> {
             StringBuilder name = new StringBuilder();

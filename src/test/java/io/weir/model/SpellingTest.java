@@ -18,7 +18,7 @@ final class SpellingTest {
         "'', port, 4",
         "kitten, sitting, 3"
     })
-    void edits_are_counted_with_swapped_neighbours_as_one(String from, String to, int edits) {
+    void the_edit_distance_counts_a_swap_of_adjacent_letters_as_one(String from, String to, int edits) {
         assertThat(Spelling.edits(from, to)).isEqualTo(edits);
         assertThat(Spelling.edits(to, from)).isEqualTo(edits);
     }
@@ -31,7 +31,7 @@ final class SpellingTest {
         "PORT, port",
         "zzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzz, port"
     })
-    void the_nearest_key_is_the_one_that_was_meant(String written, String meant) {
+    void the_intended_key_is_suggested_for_a_typo(String written, String meant) {
         assertThat(Spelling.nearest(written, List.of("port", "protocols", "connection-timeout-sec")))
                 .isEqualTo(meant);
     }

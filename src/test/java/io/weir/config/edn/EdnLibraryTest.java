@@ -17,7 +17,7 @@ import us.bpsm.edn.parser.Parsers;
 final class EdnLibraryTest {
 
     @Test
-    void it_reads_what_the_library_reads() {
+    void random_documents_parse_as_with_edn_java() {
         Seed.times(2000, random -> {
             String text = value(random, 4);
             Object expected = Parsers.newParser(Parsers.defaultConfiguration()).nextValue(Parsers.newParseable(text));

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 final class EdnReaderTest {
 
     @Test
-    void every_value_knows_the_line_it_begins_on() {
+    void each_value_has_the_number_of_its_first_line() {
         String text = """
                 ;; a comment
                 {:a 1 ; another

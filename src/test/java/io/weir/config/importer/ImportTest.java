@@ -14,7 +14,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** In the rows, ¶ ends a line. H, N and K stand for the beginning of a service of HAProxy, nginx and keepalived. */
+/**
+ * In the rows, ¶ ends a line. The first letter selects the surrounding file: H for HAProxy, N for nginx, K for a real
+ * server of keepalived, V for its virtual server, and - for none.
+ */
 class ImportTest {
 
     @TempDir
@@ -122,7 +125,7 @@ class ImportTest {
             V ~SEQ(N, 3, 4) real_server 10.0.0.${N} 80 => ["10.0.0.3:80" "10.0.0.4:80" "10.0.0.1:80"
             - virtual_server_group g {¶192.0.2.1-2 0¶}¶virtual_server group g {¶real_server 10.0.0.1 0¶} => {:addresses ["192.0.2.1" "192.0.2.2"] :port "1-65535"
             """)
-    void a_directive_keeps_its_meaning(String input, String expected) throws Exception {
+    void directives_are_converted_to_the_equivalent_keys(String input, String expected) throws Exception {
         Import imported = imported(input);
 
         assertThat(Imports.flat(imported)).contains(expected);
@@ -157,7 +160,7 @@ class ImportTest {
             N include deny.d/*.conf; => may keep clients out
             V blklst_group_name bad => unknown
             """)
-    void what_would_break_is_named_with_its_line_on_stderr_and_in_the_file(String input, String cause)
+    void an_unsupported_directive_is_reported_with_its_line_in_the_remarks_and_the_file(String input, String cause)
             throws Exception {
         Import imported = imported(input);
 
@@ -186,7 +189,7 @@ class ImportTest {
             V ~SEQ(N, 1, 0, 2) alpha => expand without end
             - {:proxies []} => looks like no file of
             """)
-    void what_the_program_would_refuse_gets_file_line_and_cause(String input, String problem) {
+    void invalid_input_is_refused_with_file_line_and_cause(String input, String problem) {
         assertThatThrownBy(() -> imported(input))
                 .isInstanceOf(Import.UnreadableException.class)
                 .hasMessageContaining(problem);
@@ -205,7 +208,7 @@ class ImportTest {
     }
 
     @Test
-    void a_list_of_clients_stays_in_its_file() throws Exception {
+    void a_prefix_file_is_referenced_instead_of_copied() throws Exception {
         Path list = Files.writeString(directory.resolve("bad"), "# spam\n10.0.0.0/8\n192.0.2.7\n");
 
         assertThat(Imports.flat(imported("H tcp-request connection reject if { src -f bad }")))
@@ -223,7 +226,7 @@ class ImportTest {
         H tcp-request connection reject if { src -f bad }¶server c 2001:db8::3:81 => IPv6
         - defaults¶mode http¶stats enable¶frontend old¶bind :80¶redirect scheme https¶listen s¶bind :81¶server a 10.0.0.1 => does not read HTTP
         """)
-    void what_would_let_more_clients_in_or_lose_a_service_breaks(String input, String cause) throws Exception {
+    void an_import_that_would_admit_more_clients_or_lose_a_service_is_marked_as_breaking(String input, String cause) throws Exception {
         Files.createFile(directory.resolve("empty"));
         Files.writeString(directory.resolve("bad"), "10.0.0.0/8\n");
 
@@ -250,9 +253,9 @@ class ImportTest {
             K TCP_CHECK {¶bindto 10.0.0.9¶} => let the server accept
             K MISC_CHECK {¶} => keepalived skips it
             K weigth 3 => 'weight' may be meant
-            V lb_algo balance => wlc holds
+            V lb_algo balance => wlc applies
             """)
-    void a_harmless_difference_is_named(String input, String cause) throws Exception {
+    void a_harmless_difference_is_reported_without_breaking(String input, String cause) throws Exception {
         Import imported = imported(input);
 
         assertThat(imported.remarks()).anySatisfy(line -> assertThat(line).contains("differs: ", cause));
@@ -323,7 +326,7 @@ class ImportTest {
     }
 
     @Test
-    void text_of_the_input_stays_text() throws Exception {
+    void special_characters_in_the_input_are_escaped() throws Exception {
         String hostile = "\"\\\"}]\\n{:name\\x1b[2J;\"";
         Import imported = imported("H server " + hostile + " 10.0.0.3:1\noption tcp-check\ntcp-check send " + hostile
                 + "\nunknown " + hostile);

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What holds for whole files, however they are saved or damaged. */
+/** Properties of importing whole files, in any encoding and with random damage. */
 class ImportedFilesTest {
 
     @TempDir
@@ -44,7 +44,7 @@ class ImportedFilesTest {
     }
 
     @Test
-    void an_unknown_directive_is_named_wherever_it_stands() throws Exception {
+    void an_unknown_directive_is_reported_at_any_position() throws Exception {
         for (Path sample : Imports.samples()) {
             List<String> lines = Files.readAllLines(sample);
             for (int i = 1; i < lines.size(); i++) {
@@ -64,7 +64,7 @@ class ImportedFilesTest {
 
     @Test
     @Timeout(300)
-    void random_edits_end_with_a_refusal_or_with_a_file_that_weir_reads() throws Exception {
+    void randomly_edited_input_is_refused_or_gives_a_valid_configuration() throws Exception {
         List<List<String>> texts = new ArrayList<>();
         for (Path sample : Imports.samples()) {
             texts.add(List.of(
@@ -114,7 +114,7 @@ class ImportedFilesTest {
 
     /** The programs take the first rule that matches, and Weir the most specific prefix. */
     @Test
-    void random_lists_of_clients_let_the_same_ones_in() {
+    void random_access_rules_admit_the_same_clients_after_import() {
         Seed.times(800, random -> {
             Map<Cidr, Boolean> rules = new LinkedHashMap<>();
             for (int i = random.nextInt(6); i >= 0; i--) {

@@ -31,7 +31,7 @@ class RuleListTest {
             .map(Cidr::parse)
             .toList();
 
-    /** A condition, and its meaning without any index. */
+    /** A condition, and the equivalent predicate that uses no index. */
     private record Pair(Condition condition, Predicate<Connection> plain) {}
 
     @Test

@@ -51,7 +51,7 @@ class HelloKeysTest {
     }
 
     @Test
-    void they_do_nothing_where_no_hello_is_read_and_a_warning_says_so() {
+    void hello_keys_without_sni_routes_have_no_effect_and_cause_a_warning() {
         assertThat(ServiceOptions.of(proxy(ROUTES + BOTH), Protocol.UDP, Settings.DEFAULT))
                 .isEqualTo(ServiceOptions.of(proxy(BOTH), Protocol.TCP, Settings.DEFAULT))
                 .isEqualTo(ServiceOptions.of(proxy(""), Protocol.TCP, Settings.DEFAULT));
@@ -63,7 +63,7 @@ class HelloKeysTest {
     }
 
     @Test
-    void files_and_programs_have_the_same_limits() {
+    void the_file_and_the_java_api_both_enforce_the_timeout_limits() {
         assertThatThrownBy(() -> file(":hello-timeout-ms 99 :when-no-name :drop"))
                 .hasMessageContainingAll("hello-timeout-ms: 99 is below 100", "when-no-name: ", ":reject");
         assertThatThrownBy(() -> proxy("").with(ProxyOption.HELLO_TIMEOUT, Optional.of(Duration.ofMinutes(6))))
@@ -72,7 +72,7 @@ class HelloKeysTest {
     }
 
     @Test
-    void a_default_is_neither_written_nor_a_change() {
+    void an_explicit_default_is_not_written_and_is_not_a_change() {
         Desired plain = file(ROUTES).desired();
         Desired explicit = file(ROUTES + ":when-no-name :default").desired();
         assertThat(ConfigText.compact(explicit)).doesNotContain("when-no-name", "hello-timeout-ms");

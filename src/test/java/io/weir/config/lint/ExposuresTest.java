@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What lets others read or steer a node. */
+/** Warnings about settings that let others read or control a node. */
 final class ExposuresTest {
 
     private static final Path FILE = Path.of("/etc/weir/weir.edn");
@@ -51,7 +51,7 @@ final class ExposuresTest {
                 ":metrics {:enabled true :bind \"203.0.113.1\"} | settings.metrics.bind: everyone who reaches 203.0.113.1:9090 can read the metrics, which name all targets: bind to an address that only the monitoring reaches",
                 ":cluster {:enabled true :insecure true} | settings.cluster.insecure: everyone who reaches 0.0.0.0:7946 can join, see all clients and take targets out of service: write a :keyring-file, the same for all nodes",
             })
-    void a_door_is_named_with_what_comes_in_and_how_to_close_it(String settings, String warning) {
+    void an_insecure_setting_is_reported_with_its_risk_and_fix(String settings, String warning) {
         assertThat(found(settings, Map.of())).containsExactly(warning);
     }
 
@@ -69,12 +69,12 @@ final class ExposuresTest {
                 "a cluster with keys | :cluster {:enabled true :insecure true :keyring-file \"/etc/weir/keyring\"}",
                 "a cluster of one host | :cluster {:enabled true :bind-address \"127.0.0.1\" :insecure true}",
             })
-    void what_opens_no_door_is_no_warning(String why, String settings) {
+    void secure_settings_cause_no_warning(String why, String settings) {
         assertThat(found(settings, Map.of())).as(why).isEmpty();
     }
 
     @Test
-    void a_key_in_a_configuration_file_that_everyone_reads_is_a_warning() {
+    void an_api_key_in_a_world_readable_file_causes_a_warning() {
         Map<Path, FileAccess> readable = Map.of(FILE, new FileAccess(true, Optional.empty()));
         assertThat(found(":admin-api {:enabled true :port 9000 :api-key \"12345678\"}", readable))
                 .containsExactly("settings.admin-api.api-key: every user of this host can read this key: chmod o="
@@ -84,7 +84,7 @@ final class ExposuresTest {
     }
 
     @Test
-    void a_seed_and_a_log_of_clients_that_everyone_reads_are_warnings() {
+    void a_world_readable_hash_seed_or_access_log_causes_a_warning() {
         FileAccess readable = new FileAccess(true, Optional.empty());
         String log = ":access-log {:enabled %s :path \"/var/log/access.log\"}";
         Map<Path, FileAccess> files = Map.of(FILE, readable, Path.of("/var/log/access.log"), readable);
@@ -100,7 +100,7 @@ final class ExposuresTest {
     }
 
     @Test
-    void files_that_others_can_change_are_warnings_each_with_what_to_close() {
+    void each_world_writable_file_is_reported_with_a_chmod_command() {
         FileAccess inOpenFolder = new FileAccess(false, Optional.of(FOLDER));
         Path key = Path.of("/etc/weir/key");
         Path keyring = Path.of("/etc/weir/keyring");
@@ -123,7 +123,7 @@ final class ExposuresTest {
     }
 
     @Test
-    void a_private_key_that_everyone_reads_is_a_warning_and_its_certificate_is_not() {
+    void a_world_readable_private_key_causes_a_warning_but_a_certificate_does_not() {
         FileAccess readable = new FileAccess(true, Optional.empty());
         assertThat(found(
                         ":admin-api {:enabled true :tls {:cert \"/c\" :key \"/k\"}}",
@@ -141,7 +141,7 @@ final class ExposuresTest {
                 "{:enabled true :api-key \"12345678\"} | 0",
                 "{:enabled true :read-only-key-file \"/k\"} | 0"
             })
-    void that_users_of_the_host_need_no_key_is_a_note(String admin, int notes) {
+    void an_admin_api_without_a_key_gets_a_note(String admin, int notes) {
         ConfigFile file = ConfigFile.read("{:proxies [] :settings {:admin-api " + admin + "}}", "weir.edn");
         assertThat(file.notes()).hasSize(notes).allMatch(note -> note.contains("set an :api-key-file"));
         assertThat(file.warnings()).isEmpty();

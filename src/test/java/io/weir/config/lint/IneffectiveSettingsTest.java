@@ -9,7 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Warnings about what a valid configuration says in vain. */
+/** Warnings about valid settings that have no effect. */
 final class IneffectiveSettingsTest {
 
     private static final String PROXY = """
@@ -29,7 +29,7 @@ final class IneffectiveSettingsTest {
         :listen {:port 80 :protocols [:udp]} :retries 1      | proxies[0].retries: does nothing in a proxy that takes no TCP
         :listen {:port 80 :protocols [:udp]} :health-check {} | takes only UDP, but its targets are checked by TCP on the same port
         """)
-    void a_key_of_a_pool_that_cannot_do_its_work_is_a_warning(String keys, String warning) {
+    void an_ineffective_proxy_key_causes_a_warning(String keys, String warning) {
         assertThat(ConfigFile.read("{:proxies [{:name \"p\" :default-target \"10.0.0.1:80\" " + keys + "}]}", "web.edn")
                         .warnings())
                 .singleElement()
@@ -52,7 +52,7 @@ final class IneffectiveSettingsTest {
 
     @ParameterizedTest
     @CsvSource({"50, 45, 1", "70, 30, 0", "2, 1, 0", "49, 49, 0"})
-    void weights_that_just_miss_100_get_a_note(int one, int other, int notes) {
+    void weights_that_sum_to_nearly_100_get_a_note(int one, int other, int notes) {
         String proxy =
                 "{:name \"p\" :listen {:port 80} :default-target [{:ip \"10.0.0.1\" :port 80 :weight %d} {:ip \"10.0.0.2\" :port 80 :weight %d}]}";
         assertThat(IneffectiveSettings.weightNotes(Edns.desired(proxy.formatted(one, other), "")))
@@ -60,7 +60,7 @@ final class IneffectiveSettingsTest {
     }
 
     @Test
-    void a_check_that_is_never_made_is_a_warning_for_each_group() {
+    void a_target_check_while_checks_are_disabled_causes_one_warning_per_group() {
         String why =
                 "this check is never made: write :health-check-enabled true under :settings, or give the proxy a :health-check";
 
@@ -75,7 +75,7 @@ final class IneffectiveSettingsTest {
     }
 
     @Test
-    void a_path_that_is_never_asked_for_is_a_warning() {
+    void an_http_path_in_a_tcp_check_causes_a_warning() {
         String config = """
                 {:proxies [{:name "web" :listen {:interfaces ["eth0"] :port 80}
                             :default-target {:ip "10.0.0.1" :port 80 :health-check {%s :path "/up"}}}]
@@ -101,7 +101,7 @@ final class IneffectiveSettingsTest {
                 "{:circuit-breaker {:min-requests 5}} | settings.circuit-breaker: does nothing without :enabled true",
                 "{:health-check-defaults {:type :http}} | settings.health-check-defaults: a check by these is never made: write :health-check-enabled true under :settings, or give the proxy a :health-check",
             })
-    void a_section_that_is_not_switched_on_is_a_warning(String settings, String warning) {
+    void a_section_without_enabled_causes_a_warning(String settings, String warning) {
         assertThat(ConfigFile.read("{:proxies []\n :settings " + settings + "}", "web.edn")
                         .warnings())
                 .containsExactly("web.edn:2: " + warning);
@@ -117,7 +117,7 @@ final class IneffectiveSettingsTest {
                 "https://a.example,https://b.example",
                 "https://example.com:99999"
             })
-    void an_origin_that_no_browser_sends_is_a_warning(String origin) {
+    void an_invalid_web_origin_causes_a_warning(String origin) {
         String settings = "{:admin-api {:enabled true :allowed-origins [\"https://example.com/\" \"" + origin + "\"]}}";
         assertThat(ConfigFile.read("{:proxies [] :settings " + settings + "}", "web.edn")
                         .warnings())
@@ -128,7 +128,7 @@ final class IneffectiveSettingsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"/metrics?a=b", "//metrics", "/a/../metrics", "/my%20metrics"})
-    void a_path_that_no_request_has_is_a_warning(String path) {
+    void a_metrics_path_that_cannot_match_causes_a_warning(String path) {
         String settings = "{:metrics {:enabled true :path \"" + path + "\"}}";
         assertThat(ConfigFile.read("{:proxies [] :settings " + settings + "}", "web.edn")
                         .warnings())
@@ -146,7 +146,7 @@ final class IneffectiveSettingsTest {
                 "{:health-check-enabled false :health-check-defaults {:type :http}}",
                 "{:cluster {:enabled true :bind-address \"127.0.0.1\"}}"
             })
-    void a_section_that_is_off_on_purpose_is_none(String settings) {
+    void an_explicitly_disabled_section_causes_no_warning(String settings) {
         assertThat(ConfigFile.read("{:proxies [] :settings " + settings + "}", "web.edn")
                         .warnings())
                 .isEmpty();
@@ -154,7 +154,7 @@ final class IneffectiveSettingsTest {
 
     @ParameterizedTest
     @CsvSource({"10.1.0.o, true", "10.l.0.I, true", "a.example, false", "1.2.example.com, false"})
-    void an_address_that_can_only_be_a_name_is_a_warning(String source, boolean warned) {
+    void a_host_name_that_looks_like_a_mistyped_address_causes_a_warning(String source, boolean warned) {
         String config = """
                 {:proxies [{:name "web" :listen {:interfaces ["eth0"] :port 80}
                             :default-target {:ip "10.0.0.1" :port 80}

@@ -136,7 +136,7 @@ class SetupTest {
     }
 
     @Test
-    void with_backends_behind_another_interface_it_needs_a_source_address_which_keepalived_moves() {
+    void a_full_nat_pair_needs_a_floating_source_address_for_backends_on_another_interface() {
         assertThatThrownBy(() -> Setup.of(fullNatPair("10.0.0.1:8443"), new FirstHost()))
                 .hasMessageEndingWith("with --source-address");
 
@@ -199,7 +199,7 @@ class SetupTest {
     }
 
     @Test
-    void with_BGP_a_node_has_all_nodes_as_seeds_a_source_address_of_its_own_and_no_keepalived() throws IOException {
+    void a_BGP_setup_has_all_nodes_as_seeds_its_own_source_address_and_no_keepalived() throws IOException {
         Setup setup = routed(Mode.FULL_NAT, "203.0.113.80", "192.0.2.1");
         Desired desired = read(setup);
 
@@ -220,7 +220,7 @@ class SetupTest {
     }
 
     @Test
-    void BGP_is_refused_in_NAT_without_a_router_of_the_VIPs_family_and_with_one_that_is_no_neighbour() {
+    void BGP_is_refused_in_NAT_mode_or_without_an_on_link_router_of_the_VIPs_family() {
         assertThatThrownBy(() -> routed(Mode.NAT, "203.0.113.80", "192.0.2.1"))
                 .hasMessageEndingWith("add --mode dsr or --mode full-nat");
         assertThatThrownBy(() -> routed(Mode.DSR, "203.0.113.80", "2001:db8::1"))
@@ -240,16 +240,16 @@ class SetupTest {
     }
 
     @Test
-    void a_pair_is_that_of_the_manual() throws IOException {
+    void the_files_for_a_pair_match_the_examples_in_the_manual() throws IOException {
         Setup setup = Setup.of(
                 pair(List.of("192.0.2.10", "2001:db8::10"), List.of("10.0.0.254", "2001:db8:1::fe")), new FirstHost());
         assertThat(setup.keepalived()
                         .orElseThrow()
                         .lines()
-                        .filter(SetupTest::says)
+                        .filter(SetupTest::isDirective)
                         .toList())
                 .isEqualTo(Files.readAllLines(Path.of("cluster-config/keepalived-lb-1.conf")).stream()
-                        .filter(SetupTest::says)
+                        .filter(SetupTest::isDirective)
                         .map(line -> line.replace("virtual_router_id 51", "virtual_router_id 10")
                                 .replace("virtual_router_id 52", "virtual_router_id 254"))
                         .toList());
@@ -266,9 +266,9 @@ class SetupTest {
     }
 
     @Test
-    void with_revisions_keepalived_follows_them_and_the_file_has_the_options_for_a_node_that_joins()
+    void a_shared_setup_enables_revisions_adds_weir_vips_and_records_the_join_options()
             throws IOException {
-        Setup setup = Setup.of(wish("192.0.2.80", "80", "10.0.0.1:80", "10.0.0.252", "10.0.0.254"), new FirstHost())
+        Setup setup = Setup.of(request("192.0.2.80", "80", "10.0.0.1:80", "10.0.0.252", "10.0.0.254"), new FirstHost())
                 .shared();
 
         assertThat(read(setup).settings().revisions()).isTrue();
@@ -281,13 +281,13 @@ class SetupTest {
     }
 
     /** Whether a line of keepalived's file is more than a comment. */
-    private static boolean says(String line) {
+    private static boolean isDirective(String line) {
         return !line.isBlank() && !line.strip().startsWith("#");
     }
 
     @ParameterizedTest
     @EnumSource(Protocol.class)
-    void the_keys_of_the_settings_stand_below_each_other(Protocol protocol) {
+    void the_keys_of_the_settings_are_aligned(Protocol protocol) {
         Setup setup = Setup.of(single(protocol, List.of("80"), "192.0.2.80", "10.0.0.1:80"), new FirstHost());
         List<String> settings = setup.configuration()
                 .lines()
@@ -335,7 +335,7 @@ class SetupTest {
         "10.0.0.252, 10.0.0.251, 192.0.2.10/32, 10.0.0.254/24",
         "2001:db8:1::252, 2001:db8:1::251, 2001:db8::10/128, 2001:db8:1::fe/64"
     })
-    void by_unicast_both_instances_speak_to_the_peers_address(String peer, String own, String vip, String gateway) {
+    void with_unicast_both_vrrp_instances_send_adverts_to_the_peer(String peer, String own, String vip, String gateway) {
         Setup setup = Setup.of(unicast("192.0.2.10 2001:db8::10", peer), new FirstHost());
         String adverts = "interface eth1 virtual_router_id %d priority 254 advert_int 0.05 unicast_src_ip " + own
                 + " unicast_peer { " + peer + " } virtual_ipaddress { %s }";
@@ -370,7 +370,7 @@ class SetupTest {
     }
 
     @Test
-    void what_is_missing_is_said() {
+    void a_missing_gateway_or_backend_is_reported() {
         assertThatThrownBy(() -> Setup.of(pair(List.of("192.0.2.10"), List.of()), new FirstHost()))
                 .isInstanceOf(SetupException.class)
                 .hasMessageContaining("10.0.0.1")
@@ -383,7 +383,7 @@ class SetupTest {
                 .hasMessageContaining("IPv6");
     }
 
-    private static SetupRequest wish(String vips, String ports, String targets, String peer, String gateways) {
+    private static SetupRequest request(String vips, String ports, String targets, String peer, String gateways) {
         return new SetupRequest(
                 "web",
                 words(vips).map(IpAddress::parse).toList(),
@@ -416,8 +416,8 @@ class SetupTest {
         "192.0.2.80 2001:db8::80,   80 443,     10.0.0.1 [2001:db8:1::1]:80",
         "192.0.2.80,                80,         10.0.0.1:1 10.0.0.1:2 10.0.0.1:3 10.0.0.1:4 10.0.0.1:5 10.0.0.1:6 10.0.0.1:7 10.0.0.1:8 10.0.0.1:9 10.0.0.1:10",
     })
-    void what_is_written_is_valid(String vips, String ports, String targets) throws IOException {
-        assertThat(read(Setup.of(wish(vips, ports, targets, null, null), new FirstHost()))
+    void the_generated_configuration_is_runnable(String vips, String ports, String targets) throws IOException {
+        assertThat(read(Setup.of(request(vips, ports, targets, null, null), new FirstHost()))
                         .proxies())
                 .isNotEmpty();
     }
@@ -433,8 +433,8 @@ class SetupTest {
         "192.0.2.80, 10.0.0.1:80,                    10.0.0.252, 10.0.0.1,   10.0.0.1 | --gateway",
         "2001:db8::80, fe80::1,                      ,           ,           fe80::1%eth1",
     })
-    void an_address_has_one_part(String vips, String targets, String peer, String gateways, String words) {
-        assertThatThrownBy(() -> Setup.of(wish(vips, "80", targets, peer, gateways), new FirstHost()))
+    void conflicting_or_unusable_addresses_are_refused(String vips, String targets, String peer, String gateways, String words) {
+        assertThatThrownBy(() -> Setup.of(request(vips, "80", targets, peer, gateways), new FirstHost()))
                 .isInstanceOf(SetupException.class)
                 .hasMessageContainingAll(words.split(" \\| "));
     }
@@ -442,8 +442,8 @@ class SetupTest {
     @Test
     void each_VIP_is_on_the_interface_of_its_network() throws IOException {
         Setup setup = Setup.of(
-                wish("192.0.2.80 10.0.0.80", "80", "10.0.0.1:80", "10.0.0.252", "10.0.0.254"), new FirstHost());
-        assertThat(read(Setup.of(wish("192.0.2.80 10.0.0.80", "80", "10.0.0.1:80", null, null), new FirstHost()))
+                request("192.0.2.80 10.0.0.80", "80", "10.0.0.1:80", "10.0.0.252", "10.0.0.254"), new FirstHost());
+        assertThat(read(Setup.of(request("192.0.2.80 10.0.0.80", "80", "10.0.0.1:80", null, null), new FirstHost()))
                         .proxies())
                 .extracting(proxy -> proxy.listen().interfaces())
                 .containsExactly(List.of("eth0"), List.of("eth1"));
@@ -451,15 +451,15 @@ class SetupTest {
     }
 
     @Test
-    void a_link_local_gateway_is_where_the_backends_are() {
+    void a_link_local_gateway_is_placed_on_the_interface_of_the_backends() {
         Setup setup = Setup.of(
-                wish("2001:db8::80", "80", "[2001:db8:1::1]:80", "2001:db8:1::252", "fe80::1"), new FirstHost());
+                request("2001:db8::80", "80", "[2001:db8:1::1]:80", "2001:db8:1::252", "fe80::1"), new FirstHost());
         assertThat(setup.keepalived().orElseThrow()).contains("interface eth1", "fe80::1/64 dev eth1");
     }
 
     @Test
-    void keepalived_can_take_the_name_of_the_host() {
-        Setup setup = Setup.of(wish("192.0.2.80", "80", "10.0.0.1:80", "10.0.0.252", "10.0.0.254"), new FirstHost() {
+    void the_host_name_is_sanitized_for_keepalived() {
+        Setup setup = Setup.of(request("192.0.2.80", "80", "10.0.0.1:80", "10.0.0.252", "10.0.0.254"), new FirstHost() {
             @Override
             public String hostName() {
                 return "my lb#1 {";
