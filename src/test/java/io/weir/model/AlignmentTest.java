@@ -37,7 +37,8 @@ class AlignmentTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("changes")
-    void each_element_is_mapped_to_its_index_in_the_earlier_list(String what, List<?> before, List<?> after, int[] positions) {
+    void each_element_is_mapped_to_its_index_in_the_earlier_list(
+            String what, List<?> before, List<?> after, int[] positions) {
         assertThat(Alignment.of(before, after)).as(what).isEqualTo(positions);
     }
 

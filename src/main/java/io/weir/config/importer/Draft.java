@@ -170,7 +170,8 @@ final class Draft {
                             .formatted(interval, timeout));
         }
         if (rise > 10 || fall > 10) {
-            remarks.differs(origin, "at most 10 checks in a row decide; lengthen :interval-ms to tolerate longer failures");
+            remarks.differs(
+                    origin, "at most 10 checks in a row decide; lengthen :interval-ms to tolerate longer failures");
         }
         settings.putIfAbsent("recovery-step-sec", "0");
         Map<String, String> timing = new LinkedHashMap<>();

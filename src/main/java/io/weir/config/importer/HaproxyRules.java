@@ -56,7 +56,8 @@ final class HaproxyRules {
             case "tcp-request" -> ofTcp(line);
             case "tcp-response" -> {
                 if (!line.word(1).equals("inspect-delay") && !line.word(2).equals("accept")) {
-                    throw new Unsupported("Weir does not inspect the responses of servers; leave this service where it is");
+                    throw new Unsupported(
+                            "Weir does not inspect the responses of servers; leave this service where it is");
                 }
                 remarks.meaningless(line);
             }

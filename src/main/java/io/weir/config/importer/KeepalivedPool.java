@@ -105,7 +105,9 @@ final class KeepalivedPool {
             case "laddr_group_name" -> sources(line);
             case "hysteresis" -> {
                 if (check.number(line, 0) > 0) {
-                    remarks.differs(line, "Weir has no hysteresis: backups start and stop serving at the same number of servers");
+                    remarks.differs(
+                            line,
+                            "Weir has no hysteresis: backups start and stop serving at the same number of servers");
                 }
             }
             case "ops" ->

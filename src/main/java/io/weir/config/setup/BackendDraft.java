@@ -99,7 +99,8 @@ public record BackendDraft(
             commands.add("modprobe " + (outerIsV4 ? "fou" : "fou6"));
             commands.add("ip fou show | grep -qx \"" + port + " *\" || ip fou add " + port);
         }
-        if (isV4) { // the higher of this rp_filter and all/rp_filter applies, and loose mode (2) needs an address on the device
+        if (isV4) { // the higher of this rp_filter and all/rp_filter applies, and loose mode (2) needs an address on
+            // the device
             commands.addAll(List.of(setting(device.name() + "/rp_filter", 2), address(vip, device.name())));
         }
         return commands;

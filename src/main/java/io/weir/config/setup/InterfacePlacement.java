@@ -259,7 +259,8 @@ record InterfacePlacement(
     private static Optional<IpAddress> towards(IpAddress other, SetupRequest request, Network network) {
         return network.addressTowards(
                 other,
-                Stream.concat(request.vips().stream(), request.gateways().stream()).toList());
+                Stream.concat(request.vips().stream(), request.gateways().stream())
+                        .toList());
     }
 
     private static void requireGateway(Family family, SetupRequest request) {

@@ -35,7 +35,8 @@ final class RequestConflicts {
                     throw new SetupException("with --mode dsr the port is not translated, but " + target
                             + " has another one than the VIP: give both the same");
                 });
-        List<IpAddress> targets = request.targets().stream().map(Endpoint::address).toList();
+        List<IpAddress> targets =
+                request.targets().stream().map(Endpoint::address).toList();
         refuseShared(request.sources(), targets, "a backend: --source-address is an address of the load balancer");
         refuseShared(
                 request.sources(),

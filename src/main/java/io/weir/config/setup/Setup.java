@@ -64,7 +64,9 @@ public final class Setup {
 
     /** The text of {@code keepalived.conf}; empty unless the setup is for a pair. */
     public Optional<String> keepalived() {
-        return request.peer().filter(_ -> request.isPair()).map(_ -> KeepalivedDraft.of(request, place, network, isShared));
+        return request.peer()
+                .filter(_ -> request.isPair())
+                .map(_ -> KeepalivedDraft.of(request, place, network, isShared));
     }
 
     /** The text of {@code bird.conf}; empty without BGP. */
@@ -134,7 +136,9 @@ public final class Setup {
         if (request.mode() != Mode.NAT) {
             options.add(request.mode() == Mode.DSR ? "--mode dsr" : "--mode full-nat");
         }
-        request.sources().stream().filter(_ -> request.isPair()).forEach(source -> options.add("--source-address " + source));
+        request.sources().stream()
+                .filter(_ -> request.isPair())
+                .forEach(source -> options.add("--source-address " + source));
         options.add("--name " + request.name());
         peers.forEach(peer -> options.add("--peer " + peer));
         request.peering().ifPresent(peering -> {

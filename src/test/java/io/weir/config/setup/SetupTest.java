@@ -266,8 +266,7 @@ class SetupTest {
     }
 
     @Test
-    void a_shared_setup_enables_revisions_adds_weir_vips_and_records_the_join_options()
-            throws IOException {
+    void a_shared_setup_enables_revisions_adds_weir_vips_and_records_the_join_options() throws IOException {
         Setup setup = Setup.of(request("192.0.2.80", "80", "10.0.0.1:80", "10.0.0.252", "10.0.0.254"), new FirstHost())
                 .shared();
 
@@ -335,7 +334,8 @@ class SetupTest {
         "10.0.0.252, 10.0.0.251, 192.0.2.10/32, 10.0.0.254/24",
         "2001:db8:1::252, 2001:db8:1::251, 2001:db8::10/128, 2001:db8:1::fe/64"
     })
-    void with_unicast_both_vrrp_instances_send_adverts_to_the_peer(String peer, String own, String vip, String gateway) {
+    void with_unicast_both_vrrp_instances_send_adverts_to_the_peer(
+            String peer, String own, String vip, String gateway) {
         Setup setup = Setup.of(unicast("192.0.2.10 2001:db8::10", peer), new FirstHost());
         String adverts = "interface eth1 virtual_router_id %d priority 254 advert_int 0.05 unicast_src_ip " + own
                 + " unicast_peer { " + peer + " } virtual_ipaddress { %s }";
@@ -433,7 +433,8 @@ class SetupTest {
         "192.0.2.80, 10.0.0.1:80,                    10.0.0.252, 10.0.0.1,   10.0.0.1 | --gateway",
         "2001:db8::80, fe80::1,                      ,           ,           fe80::1%eth1",
     })
-    void conflicting_or_unusable_addresses_are_refused(String vips, String targets, String peer, String gateways, String words) {
+    void conflicting_or_unusable_addresses_are_refused(
+            String vips, String targets, String peer, String gateways, String words) {
         assertThatThrownBy(() -> Setup.of(request(vips, "80", targets, peer, gateways), new FirstHost()))
                 .isInstanceOf(SetupException.class)
                 .hasMessageContainingAll(words.split(" \\| "));
