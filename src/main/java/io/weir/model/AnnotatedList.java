@@ -51,6 +51,11 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
         return notes.isEmpty() ? plain : new AnnotatedList<>(plain, Map.copyOf(notes));
     }
 
+    /** Returns the elements with all notes of {@code source}. */
+    static <T> List<T> withNotesOf(List<T> source, List<T> elements) {
+        return source instanceof AnnotatedList<T> old ? new AnnotatedList<>(List.copyOf(elements), old.notes) : elements;
+    }
+
     /** Like {@link List#copyOf}, but keeps the notes. */
     public static <T> List<T> copyOf(List<T> list) {
         return list instanceof AnnotatedList ? list : List.copyOf(list);

@@ -132,19 +132,7 @@ public record Cluster(
 
     /** Returns a copy that refuses peers whose version has no forward secrecy. */
     public Cluster withForwardSecrecy() {
-        return new Cluster(
-                enabled,
-                nodeId,
-                bindAddress,
-                bindPort,
-                advertiseAddress,
-                seeds,
-                gossip,
-                detection,
-                sync,
-                keyringFile,
-                insecure,
-                true);
+        return Records.with(this, "requireForwardSecrecy", true);
     }
 
     /** Whether this node sends its connections to peers. */
@@ -176,34 +164,12 @@ public record Cluster(
      * @param address the address; empty to detect it from the seeds
      */
     public Cluster withBindAddress(Optional<IpAddress> address) {
-        return new Cluster(
-                enabled,
-                nodeId,
-                address.orElse(DEFAULT.bindAddress),
-                bindPort,
-                advertiseAddress,
-                AnnotatedList.of(seeds, address.isEmpty() ? Binding.AUTO : Binding.AS_WRITTEN, Binding.AS_WRITTEN),
-                gossip,
-                detection,
-                sync,
-                keyringFile,
-                insecure,
-                requireForwardSecrecy);
+        Binding binding = address.isEmpty() ? Binding.AUTO : Binding.AS_WRITTEN;
+        return Records.with(this, "bindAddress", address.orElse(DEFAULT.bindAddress))
+                .withSeeds(AnnotatedList.of(seeds, binding, Binding.AS_WRITTEN));
     }
 
     Cluster withSeeds(List<Seed> others) {
-        return new Cluster(
-                enabled,
-                nodeId,
-                bindAddress,
-                bindPort,
-                advertiseAddress,
-                others,
-                gossip,
-                detection,
-                sync,
-                keyringFile,
-                insecure,
-                requireForwardSecrecy);
+        return Records.with(this, "seeds", others);
     }
 }

@@ -155,32 +155,10 @@ public record ControlPlane(
             Optional.empty());
 
     public ControlPlane withRateLimits(RateLimits other) {
-        return new ControlPlane(
-                health,
-                drains,
-                loadBalancing,
-                other,
-                metrics,
-                adminApi,
-                accessLog,
-                dnsCache,
-                circuitBreaker,
-                cluster,
-                vrrpNotifyFifo);
+        return Records.with(this, "rateLimits", other);
     }
 
     ControlPlane withCluster(Cluster other) {
-        return new ControlPlane(
-                health,
-                drains,
-                loadBalancing,
-                rateLimits,
-                metrics,
-                adminApi,
-                accessLog,
-                dnsCache,
-                circuitBreaker,
-                other,
-                vrrpNotifyFifo);
+        return Records.with(this, "cluster", other);
     }
 }

@@ -69,7 +69,7 @@ public record HealthCheck(
     }
 
     public HealthCheck with(CheckOptions options) {
-        return withCodes(AnnotatedList.of(expectedCodes, options, CheckOptions.NONE));
+        return copy(AnnotatedList.of(expectedCodes, options, CheckOptions.NONE));
     }
 
     /** Whether the check begins with a PROXY header. Empty for the default: a header is sent if the proxy sends one and the check uses the target's port. */
@@ -78,11 +78,15 @@ public record HealthCheck(
     }
 
     public HealthCheck withProxyProtocol(Optional<Boolean> sendsHeader) {
-        return withCodes(AnnotatedList.of(expectedCodes, sendsHeader, Optional.empty()));
+        return copy(AnnotatedList.of(expectedCodes, sendsHeader, Optional.empty()));
     }
 
-    /** Returns a copy with other expected HTTP statuses. */
+    /** Returns a copy with other expected HTTP statuses. The hidden fields are kept, unless the list carries its own. */
     public HealthCheck withCodes(List<Integer> codes) {
+        return copy(codes instanceof AnnotatedList ? codes : AnnotatedList.withNotesOf(expectedCodes, codes));
+    }
+
+    private HealthCheck copy(List<Integer> codes) {
         return new HealthCheck(
                 type, path, interval, timeout, healthyThreshold, unhealthyThreshold, codes, host, port, verifyTls);
     }
@@ -100,7 +104,7 @@ public record HealthCheck(
      * text of earlier versions.
      */
     public String identity() {
-        return withCodes(expectedCodes.stream().sorted().toList()).with(options()).values().stream()
+        return withCodes(expectedCodes.stream().sorted().toList()).values().stream()
                         .filter(value -> !value.equals(CheckOptions.NONE))
                         .map(Object::toString)
                         .collect(Collectors.joining("\n"))

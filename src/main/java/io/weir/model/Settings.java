@@ -108,115 +108,35 @@ public record Settings(
     }
 
     public Settings withStatsEnabled(boolean enabled) {
-        return new Settings(
-                enabled,
-                timeouts,
-                maxConnections,
-                xdpMode,
-                replyInterfaces,
-                routeLocalnet,
-                pinPath,
-                onStop,
-                guards,
-                control);
+        return Records.with(this, "statsEnabled", enabled);
     }
 
     public Settings withTimeouts(Timeouts other) {
-        return new Settings(
-                statsEnabled,
-                other,
-                maxConnections,
-                xdpMode,
-                replyInterfaces,
-                routeLocalnet,
-                pinPath,
-                onStop,
-                guards,
-                control);
+        return Records.with(this, "timeouts", other);
     }
 
     public Settings withMaxConnections(int connections) {
-        return new Settings(
-                statsEnabled,
-                timeouts,
-                connections,
-                xdpMode,
-                replyInterfaces,
-                routeLocalnet,
-                pinPath,
-                onStop,
-                guards,
-                control);
+        return Records.with(this, "maxConnections", connections);
     }
 
     public Settings withXdpMode(XdpMode mode) {
-        return new Settings(
-                statsEnabled,
-                timeouts,
-                maxConnections,
-                mode,
-                replyInterfaces,
-                routeLocalnet,
-                pinPath,
-                onStop,
-                guards,
-                control);
+        return Records.with(this, "xdpMode", mode);
     }
 
     public Settings withReplyInterfaces(Optional<List<String>> names) {
-        return new Settings(
-                statsEnabled,
-                timeouts,
-                maxConnections,
-                xdpMode,
-                names,
-                routeLocalnet,
-                pinPath,
-                onStop,
-                guards,
-                control);
+        return Records.with(this, "replyInterfaces", names);
     }
 
     public Settings withRouteLocalnet(Optional<Boolean> set) {
-        return new Settings(
-                statsEnabled,
-                timeouts,
-                maxConnections,
-                xdpMode,
-                replyInterfaces,
-                set,
-                pinPath,
-                onStop,
-                guards,
-                control);
+        return Records.with(this, "routeLocalnet", set);
     }
 
     public Settings withPinPath(Path path) {
-        return new Settings(
-                statsEnabled,
-                timeouts,
-                maxConnections,
-                xdpMode,
-                replyInterfaces,
-                routeLocalnet,
-                path,
-                onStop,
-                guards,
-                control);
+        return Records.with(this, "pinPath", path);
     }
 
     public Settings withOnStop(OnStop action) {
-        return new Settings(
-                statsEnabled,
-                timeouts,
-                maxConnections,
-                xdpMode,
-                replyInterfaces,
-                routeLocalnet,
-                pinPath,
-                action,
-                guards,
-                control);
+        return Records.with(this, "onStop", action);
     }
 
     public Settings withControl(ControlPlane other) {
@@ -278,31 +198,11 @@ public record Settings(
         Cluster cluster = plain.cluster();
         ControlPlane other =
                 plain.withCluster(cluster.withSeeds(AnnotatedList.of(cluster.seeds(), hidden, Hidden.NONE)));
-        return new Settings(
-                statsEnabled,
-                timeouts,
-                maxConnections,
-                xdpMode,
-                replyInterfaces,
-                routeLocalnet,
-                pinPath,
-                onStop,
-                guards,
-                other);
+        return Records.with(this, "control", other);
     }
 
     public Settings withGuards(Guards other) {
-        return new Settings(
-                statsEnabled,
-                timeouts,
-                maxConnections,
-                xdpMode,
-                replyInterfaces,
-                routeLocalnet,
-                pinPath,
-                onStop,
-                other,
-                control);
+        return Records.with(this, "guards", other);
     }
 
     @Override

@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.model;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+import io.weir.config.ConfigFile;
+import io.weir.probe.Probe;
+import io.weir.stats.Connections;
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Guards the hidden fields of released records, which {@link AnnotatedList} explains. */
+class HiddenFieldsTest {
+
+    /**
+     * The records with hidden fields, each with the other classes that may call its constructors. Those create a record from
+     * scratch. All other code copies it with a {@code with} method.
+     */
+    private static final Map<Class<?>, List<String>> CREATORS = Map.of(
+            Proxy.class, List.of("ProxyKeys", "Flags"),
+            Listen.class, List.of("ListenKeys", "Flags"),
+            Group.class, List.of("GroupKind", "Flags"),
+            HealthCheck.class, List.of("HealthCheckKeys", "HealthChecks"),
+            Cluster.class, List.of("ClusterKeys"),
+            ControlPlane.class, List.of("SettingsKeys"),
+            Settings.class, List.of("SettingsKeys"),
+            Probe.class, List.of("HealthChecks", "CheckRoutes"),
+            Connections.Page.class, List.of());
+
+    private static final JavaClasses WEIR = new ClassFileImporter()
+            .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+            .importPaths(Proxy.class.getProtectionDomain().getCodeSource().getLocation().getPath());
+
+    private static final Desired WITH_HIDDEN_FIELDS = ConfigFile.parse("""
+            {:proxies [{:name "web" :mode :full-nat :listen {:interfaces ["eth0"] :addresses ["192.0.2.1" "192.0.2.2"] :port 80}
+                        :health-check {:type :http :method "HEAD" :proxy-protocol true}
+                        :default-target {:host "a.example" :port 80 :name "a" :optional true}}]
+             :settings {:source-addresses ["10.0.0.9"] :bgp {:enabled true} :commands {"x" ["/bin/true"]} :revisions true
+                        :cluster {:bind-address :auto :keyring-file "/k"}}}
+            """, "hidden.edn");
+
+    private static List<String> forbiddenConstructions(JavaClasses classes) {
+        return classes.stream()
+                .flatMap(type -> Stream.<JavaAccess<?>>concat(
+                        type.getConstructorCallsFromSelf().stream(), type.getConstructorReferencesFromSelf().stream()))
+                .filter(call -> CREATORS.entrySet().stream()
+                        .anyMatch(record -> call.getTargetOwner().isEquivalentTo(record.getKey())
+                                && !call.getOriginOwner().isEquivalentTo(record.getKey())
+                                && !record.getValue().contains(call.getOriginOwner().getSimpleName())))
+                .map(JavaAccess::getDescription)
+                .toList();
+    }
+
+    @Test
+    void only_the_listed_classes_construct_a_record_with_hidden_fields() {
+        assertThat(WEIR.contain(Probe.class)).isTrue();
+        assertThat(forbiddenConstructions(WEIR)).as("use a with method").isEmpty();
+    }
+
+    /** Both methods lose the options of the targets. */
+    static final class LosesFields {
+
+        Group byCall(Group group) {
+            return new Group(new ArrayList<>(group.targets()));
+        }
+
+        Function<List<Target>, Group> byReference() {
+            return Group::new;
+        }
+    }
+
+    @Test
+    void the_rule_detects_constructor_calls_and_references_that_lose_fields() {
+        Group group = WITH_HIDDEN_FIELDS.proxies().getFirst().defaultGroup();
+        assertThat(new LosesFields().byCall(group)).isNotEqualTo(group);
+
+        assertThat(forbiddenConstructions(new ClassFileImporter().importClasses(LosesFields.class)))
+                .satisfiesExactlyInAnyOrder(
+                        found -> assertThat(found).contains("byCall"),
+                        found -> assertThat(found).contains("byReference"));
+    }
+
+    @Test
+    void only_the_listed_records_have_hidden_fields() {
+        assertThat(WEIR.get(AnnotatedList.class).getDirectDependenciesToSelf())
+                .extracting(use -> use.getOriginClass())
+                .extracting(JavaClass::getName)
+                .isNotEmpty()
+                .isSubsetOf(CREATORS.keySet().stream().map(Class::getName).toList());
+    }
+
+    /** Setting a value to a plain copy of itself must give an equal record, and {@code equals} compares the hidden fields. */
+    @Test
+    void every_with_method_keeps_the_hidden_fields() throws ReflectiveOperationException {
+        Proxy proxy = WITH_HIDDEN_FIELDS.proxies().getFirst();
+        Settings settings = WITH_HIDDEN_FIELDS.settings();
+        for (Record record : List.of(proxy, proxy.listen(), proxy.defaultGroup(), proxy.healthDefaults(settings), settings)) {
+            for (Method method : record.getClass().getMethods()) {
+                if (method.getName().startsWith("with")
+                        && method.getReturnType() == record.getClass()
+                        && method.getParameterCount() == 1) {
+                    assertThat(copies(record, method)).as("%s", method).contains(record);
+                }
+            }
+        }
+    }
+
+    @Test
+    void copies_of_the_cluster_and_the_control_plane_keep_the_hidden_settings() {
+        Settings settings = WITH_HIDDEN_FIELDS.settings();
+        ControlPlane control = settings.control();
+        Cluster strict = control.cluster().withForwardSecrecy().withBindAddress(Optional.empty());
+
+        assertThat(strict.requireForwardSecrecy()).isTrue();
+        assertThat(strict.findsBindAddress()).isTrue();
+        assertThat(Records.with(settings, "control", control.withCluster(strict)).revisions()).isTrue();
+        assertThat(Records.with(settings, "control", control.withRateLimits(control.rateLimits()))).isEqualTo(settings);
+    }
+
+    /** Calls the method with the value of each accessor that has the type of its parameter. */
+    private static List<Object> copies(Record record, Method method) throws ReflectiveOperationException {
+        List<Object> copies = new ArrayList<>();
+        for (Method accessor : record.getClass().getDeclaredMethods()) {
+            if (List.of(record.getClass().getMethods()).contains(accessor)
+                    && accessor.getParameterCount() == 0
+                    && !accessor.getName().equals("hashCode")
+                    && accessor.getGenericReturnType().equals(method.getGenericParameterTypes()[0])) {
+                Object value = accessor.invoke(record);
+                copies.add(method.invoke(record, value instanceof List<?> list ? new ArrayList<>(list) : value));
+            }
+        }
+        return copies;
+    }
+}
