@@ -5,7 +5,6 @@ import io.weir.model.SavedText;
 import io.weir.model.Settings;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -39,17 +38,9 @@ public final class DamagedFile {
             return Optional.empty(); // a pipe can be read only once
         }
         try (InputStream stream = Files.newInputStream(file)) {
-            return Optional.of(location(text(stream.readNBytes(FileText.MAX_BYTES))));
+            return Optional.of(location(SavedText.decodeLeniently(stream.readNBytes(FileText.MAX_BYTES))));
         } catch (IOException unreadable) {
             return Optional.empty();
-        }
-    }
-
-    private static String text(byte[] bytes) {
-        try {
-            return SavedText.decode(bytes);
-        } catch (SavedText.NoTextException otherEncoding) {
-            return new String(bytes, StandardCharsets.UTF_8);
         }
     }
 

@@ -53,7 +53,9 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
 
     /** Returns the elements with all notes of {@code source}. */
     static <T> List<T> withNotesOf(List<T> source, List<T> elements) {
-        return source instanceof AnnotatedList<T> old ? new AnnotatedList<>(List.copyOf(elements), old.notes) : elements;
+        return source instanceof AnnotatedList<T> old
+                ? new AnnotatedList<>(List.copyOf(elements), old.notes)
+                : elements;
     }
 
     /** Like {@link List#copyOf}, but keeps the notes. */

@@ -43,7 +43,7 @@ public record Endpoint(IpAddress address, Optional<String> zone, int port) imple
         return parse(address, 0);
     }
 
-    private static void requirePort(int port) {
+    static void requirePort(int port) {
         if (port < 1 || port > PortRange.MAX_PORT) {
             throw new IllegalArgumentException("a port is 1 to 65535, not " + port);
         }

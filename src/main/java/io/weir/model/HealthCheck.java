@@ -47,6 +47,13 @@ public record HealthCheck(
         COMMAND
     }
 
+    // The ranges that a configuration may use.
+    public static final long MIN_INTERVAL_MS = 1000;
+    public static final long MAX_INTERVAL_MS = 300_000;
+    public static final long MIN_TIMEOUT_MS = 100;
+    public static final long MAX_TIMEOUT_MS = 60_000;
+    public static final int MAX_THRESHOLD = 10;
+
     public static final HealthCheck DEFAULT = new HealthCheck(
             Type.TCP,
             "/health",

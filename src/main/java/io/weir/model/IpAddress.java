@@ -3,6 +3,7 @@ package io.weir.model;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
+import java.util.StringJoiner;
 import java.util.regex.Pattern;
 
 /**
@@ -152,11 +153,40 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
         for (int i = 0; i < 8; i++) {
             groups[i] = (int) ((i < 4 ? high : low) >>> (48 - 16 * (i % 4))) & 0xffff;
         }
-        return Ipv6Notation.write(groups);
+        return ipv6Notation(groups);
     }
 
     /** Whether the text has four decimal parts. {@link InetAddress#ofLiteral} would also accept octal numbers and fewer parts. */
     private static boolean isDottedQuad(String text) {
         return DOTTED_QUAD.matcher(text).matches();
+    }
+
+    /** RFC 5952, section 4: lower case, no leading zeros, and "::" for the longest run of two or more zero groups. */
+    private static String ipv6Notation(int[] groups) {
+        int start = -1;
+        int length = 1;
+        for (int i = 0; i < groups.length; i++) {
+            int run = 0;
+            while (i + run < groups.length && groups[i + run] == 0) {
+                run++;
+            }
+            if (run > length) {
+                start = i;
+                length = run;
+            }
+            i += run;
+        }
+        if (start < 0) {
+            return join(groups, 0, groups.length);
+        }
+        return join(groups, 0, start) + "::" + join(groups, start + length, groups.length);
+    }
+
+    private static String join(int[] groups, int from, int to) {
+        StringJoiner text = new StringJoiner(":");
+        for (int i = from; i < to; i++) {
+            text.add(Integer.toHexString(groups[i]));
+        }
+        return text.toString();
     }
 }

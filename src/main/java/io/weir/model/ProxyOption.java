@@ -24,20 +24,19 @@ public final class ProxyOption<T> {
             "helloTimeout", Optional.empty(), value -> value.ifPresent(ProxyOption::checkHelloTimeout));
 
     /** What happens to a connection whose TLS ClientHello could not be read. */
-    public static final ProxyOption<WhenNoName> WHEN_NO_NAME =
-            new ProxyOption<>("whenNoName", WhenNoName.DEFAULT, _ -> {});
+    public static final ProxyOption<WhenNoName> WHEN_NO_NAME = new ProxyOption<>("whenNoName", WhenNoName.DEFAULT);
 
     /** Whether programs on this host are served too: at the listener's addresses, and also at 127.0.0.1 and ::1 if it has no address. */
-    public static final ProxyOption<Boolean> LOCAL_CLIENTS = new ProxyOption<>("localClients", false, _ -> {});
+    public static final ProxyOption<Boolean> LOCAL_CLIENTS = new ProxyOption<>("localClients", false);
 
     /** How packets reach the targets. */
-    public static final ProxyOption<Mode> MODE = new ProxyOption<>("mode", Mode.NAT, _ -> {});
+    public static final ProxyOption<Mode> MODE = new ProxyOption<>("mode", Mode.NAT);
 
     /**
      * In {@link Mode#NAT}, whether the source address is also translated for clients that a target could reach
      * directly.
      */
-    public static final ProxyOption<Boolean> HAIRPIN = new ProxyOption<>("hairpin", false, _ -> {});
+    public static final ProxyOption<Boolean> HAIRPIN = new ProxyOption<>("hairpin", false);
 
     /**
      * The source addresses that targets see instead of the client's. Default: those of the settings. An empty list lets
@@ -48,29 +47,24 @@ public final class ProxyOption<T> {
 
     /** The header that a target gets before the first byte of each TCP connection. */
     public static final ProxyOption<Optional<ProxyProtocol>> PROXY_PROTOCOL =
-            new ProxyOption<>("proxyProtocol", Optional.empty(), _ -> {});
+            new ProxyOption<>("proxyProtocol", Optional.empty());
 
     /** How packets reach the targets in {@link Mode#DSR}. */
     public static final ProxyOption<Encapsulation> ENCAPSULATION =
-            new ProxyOption<>("encapsulation", Encapsulation.NONE, _ -> {});
+            new ProxyOption<>("encapsulation", Encapsulation.NONE);
 
     /** The targets' UDP port for {@link Encapsulation#GUE}. */
-    public static final ProxyOption<Integer> GUE_PORT = new ProxyOption<>("guePort", 6080, port -> {
-        if (port < 1 || port > PortRange.MAX_PORT) {
-            throw new IllegalArgumentException("a port is 1 to 65535, not " + port);
-        }
-    });
+    public static final ProxyOption<Integer> GUE_PORT = new ProxyOption<>("guePort", 6080, Endpoint::requirePort);
 
     /** When the VIP is announced by BGP. */
-    public static final ProxyOption<Announce> ANNOUNCE = new ProxyOption<>("announce", Announce.ALWAYS, _ -> {});
+    public static final ProxyOption<Announce> ANNOUNCE = new ProxyOption<>("announce", Announce.ALWAYS);
 
     /** How targets are chosen. Empty for the algorithm of the settings. */
-    public static final ProxyOption<Optional<Algorithm>> ALGORITHM =
-            new ProxyOption<>("algorithm", Optional.empty(), _ -> {});
+    public static final ProxyOption<Optional<Algorithm>> ALGORITHM = new ProxyOption<>("algorithm", Optional.empty());
 
     /** The health check for targets that do not define their own. Setting it enables checks for this proxy. */
     public static final ProxyOption<Optional<HealthCheck>> HEALTH_CHECK =
-            new ProxyOption<>("healthCheck", Optional.empty(), _ -> {});
+            new ProxyOption<>("healthCheck", Optional.empty());
 
     /** Overrides {@link Settings.Timeouts#established}: 1 second to a week, in whole seconds. */
     public static final ProxyOption<Optional<Duration>> CONNECTION_TIMEOUT = new ProxyOption<>(
@@ -84,11 +78,10 @@ public final class ProxyOption<T> {
     public static final ProxyOption<Integer> MIN_TARGETS =
             new ProxyOption<>("minTargets", 1, within(1, Group.MAX_TARGETS));
 
-    public static final ProxyOption<UseBackups> USE_BACKUPS =
-            new ProxyOption<>("useBackups", UseBackups.FIRST, _ -> {});
+    public static final ProxyOption<UseBackups> USE_BACKUPS = new ProxyOption<>("useBackups", UseBackups.FIRST);
 
     /** Whether a target that has recovered takes its traffic back from a backup. If not, it stays drained. */
-    public static final ProxyOption<Boolean> FAILBACK = new ProxyOption<>("failback", true, _ -> {});
+    public static final ProxyOption<Boolean> FAILBACK = new ProxyOption<>("failback", true);
 
     /** The data path counts retries in four bits. */
     public static final int MAX_RETRIES = 15;
@@ -96,26 +89,25 @@ public final class ProxyOption<T> {
     /** How many other targets are tried if a SYN is refused or not answered. */
     public static final ProxyOption<Integer> RETRIES = new ProxyOption<>("retries", 0, within(0, MAX_RETRIES));
 
-    public static final ProxyOption<OnUnhealthy> ON_UNHEALTHY =
-            new ProxyOption<>("onUnhealthy", OnUnhealthy.KEEP, _ -> {});
+    public static final ProxyOption<OnUnhealthy> ON_UNHEALTHY = new ProxyOption<>("onUnhealthy", OnUnhealthy.KEEP);
 
     /** Table-based persistence. It replaces {@link Proxy#sessionPersistence}, and also applies to the source routes. */
     public static final ProxyOption<Optional<StoredPersistence>> STORED_PERSISTENCE =
-            new ProxyOption<>("storedPersistence", Optional.empty(), _ -> {});
+            new ProxyOption<>("storedPersistence", Optional.empty());
 
     /** If set, only these clients are allowed. Between this list and {@link #DENY}, the most specific prefix wins. */
-    public static final ProxyOption<Optional<Prefixes>> ALLOW = new ProxyOption<>("allow", Optional.empty(), _ -> {});
+    public static final ProxyOption<Optional<Prefixes>> ALLOW = new ProxyOption<>("allow", Optional.empty());
 
-    public static final ProxyOption<Optional<Prefixes>> DENY = new ProxyOption<>("deny", Optional.empty(), _ -> {});
+    public static final ProxyOption<Optional<Prefixes>> DENY = new ProxyOption<>("deny", Optional.empty());
 
     /** The name of a program in {@link Settings#commands} that runs when a target's health changes. */
-    public static final ProxyOption<Optional<String>> NOTIFY = new ProxyOption<>("notify", Optional.empty(), _ -> {});
+    public static final ProxyOption<Optional<String>> NOTIFY = new ProxyOption<>("notify", Optional.empty());
 
     /** The data path compares 32-bit ticks: a week is far below their wrap-around of 49 days. */
     public static final long MAX_TIMEOUT_SECONDS = 604_800;
 
-    /** {@code FAMILY_SOURCES} of {@code bpf/abi/service.h}. */
-    private static final int SOURCES_OF_FAMILY = 16;
+    /** The most source addresses of each family: {@code FAMILY_SOURCES} of {@code bpf/abi/service.h}. */
+    public static final int SOURCES_OF_FAMILY = 16;
 
     /** The data path checks this timeout every 50 ms. */
     public static final long MIN_HELLO_TIMEOUT_MS = 100;
@@ -125,6 +117,10 @@ public final class ProxyOption<T> {
     private final String name;
     private final T defaultValue;
     private final Consumer<T> check;
+
+    private ProxyOption(String name, T defaultValue) {
+        this(name, defaultValue, _ -> {});
+    }
 
     /** @param check throws {@link IllegalArgumentException} for a value that is not allowed */
     ProxyOption(String name, T defaultValue, Consumer<T> check) {

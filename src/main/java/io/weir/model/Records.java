@@ -14,13 +14,18 @@ final class Records {
     @SuppressWarnings("unchecked") // a class's constructor creates an instance of that class
     static <R extends Record> R with(R record, String component, Object value) {
         RecordComponent[] components = record.getClass().getRecordComponents();
-        Class<?>[] types = Arrays.stream(components).map(RecordComponent::getType).toArray(Class<?>[]::new);
+        Class<?>[] types =
+                Arrays.stream(components).map(RecordComponent::getType).toArray(Class<?>[]::new);
         Object[] values = new Object[components.length];
         try {
             for (int i = 0; i < values.length; i++) {
                 values[i] = components[i].getAccessor().invoke(record);
             }
-            values[Arrays.stream(components).map(RecordComponent::getName).toList().indexOf(component)] = value;
+            values[
+                    Arrays.stream(components)
+                            .map(RecordComponent::getName)
+                            .toList()
+                            .indexOf(component)] = value;
             return (R) record.getClass().getConstructor(types).newInstance(values);
         } catch (InvocationTargetException refused) {
             throw refused.getCause() instanceof RuntimeException invalid ? invalid : new IllegalStateException(refused);

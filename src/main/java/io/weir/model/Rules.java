@@ -3,6 +3,7 @@ package io.weir.model;
 import io.weir.model.Contradiction.GroupPlace;
 import io.weir.model.Contradiction.Listener;
 import io.weir.model.Contradiction.Listener.Place;
+import io.weir.model.Contradiction.NoPort;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.SourceRoute.Source;
 import java.util.ArrayList;
@@ -82,7 +83,7 @@ public final class Rules {
             }
         }
         BoundTargets.check(proxies, settings, found);
-        AnyPortTargets.checkHealthPorts(proxies, settings, found);
+        checkHealthPorts(proxies, settings, found);
     }
 
     private static boolean hasSameClients(Proxy one, Proxy other) {
@@ -223,7 +224,7 @@ public final class Rules {
             found.accept(new Contradiction.TargetTwice(proxy, place));
         }
         if (!hasPorts) {
-            AnyPortTargets.checkListenerPort(proxy, group, found);
+            checkListenerPort(proxy, group, found);
         }
         clients.stream()
                 .filter(family -> (!hasTunnel || clients.size() > 1)
@@ -244,5 +245,43 @@ public final class Rules {
         int sum = weights.stream().mapToInt(Integer::intValue).sum();
         boolean percent = weights.size() > 1 && weights.size() <= Group.MAX_PERCENT_TARGETS;
         return percent && sum != 100 ? OptionalInt.of(sum) : OptionalInt.empty();
+    }
+
+    /**
+     * Finds targets without a port behind a listener with one port.
+     *
+     * @param proxy the proxy's index in the configuration
+     */
+    private static void checkListenerPort(int proxy, Group group, Consumer<Contradiction> found) {
+        for (Target target : group.targets()) {
+            if (target.destination().port() == 0) {
+                found.accept(new NoPort(proxy, target.destination(), NoPort.Why.ONE_LISTENER_PORT));
+            }
+        }
+    }
+
+    /**
+     * Finds targets whose health check has no port to connect to. Few listeners have several ports, so this is cheap.
+     */
+    private static void checkHealthPorts(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
+        for (int i = 0; i < proxies.size(); i++) {
+            int number = i;
+            Proxy proxy = proxies.get(i);
+            if (proxy.listen().hasPorts() && proxy.isChecked(settings)) {
+                withoutPort(proxy)
+                        .filter(target -> lacksPort(target.healthCheck().orElse(proxy.healthDefaults(settings))))
+                        .forEach(target -> found.accept(new NoPort(number, target.destination(), NoPort.Why.CHECKED)));
+            }
+        }
+    }
+
+    private static boolean lacksPort(HealthCheck check) {
+        return check.needsPort() && check.port().isEmpty();
+    }
+
+    private static Stream<Target> withoutPort(Proxy proxy) {
+        return proxy.groups()
+                .flatMap(group -> group.targets().stream())
+                .filter(target -> target.destination().port() == 0);
     }
 }

@@ -33,6 +33,15 @@ public final class SavedText {
         }
     }
 
+    /** Like {@link #decode}, but replaces invalid characters instead of failing. */
+    public static String decodeLeniently(byte[] bytes) {
+        try {
+            return decode(bytes);
+        } catch (NoTextException otherEncoding) {
+            return new String(bytes, StandardCharsets.UTF_8);
+        }
+    }
+
     /** The text without its byte-order mark. */
     public static String decode(byte[] bytes) throws NoTextException {
         CharsetDecoder decoder = charset(bytes).newDecoder();

@@ -91,6 +91,9 @@ public record Settings(
         return statsEnabled || control.accessLog().enabled();
     }
 
+    /** The largest flow table that a configuration may ask for, in connections. */
+    public static final int MAX_CONNECTIONS = 16_777_216;
+
     public static final Settings DEFAULT = new Settings(
             false,
             Timeouts.DEFAULT,

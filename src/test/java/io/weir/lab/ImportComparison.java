@@ -4,8 +4,8 @@ package io.weir.lab;
 import io.weir.config.ConfigFile;
 import io.weir.config.importer.Dialect;
 import io.weir.config.importer.Difference;
-import io.weir.config.importer.Difference.Effect;
 import io.weir.config.importer.Import;
+import io.weir.config.importer.Import.Effect;
 import io.weir.config.importer.Imports;
 import io.weir.model.Desired;
 import io.weir.model.HealthCheck;
@@ -85,7 +85,7 @@ final class ImportComparison {
         if (imported.dialect() == Dialect.KEEPALIVED) {
             throw new NotComparedException("it is a file of keepalived");
         }
-        this.named = imported.differences();
+        this.named = Difference.allOf(imported);
         this.desired = ConfigFile.parse(imported.configuration(Map.of()), "the imported file");
         this.network = new ImpliedNetwork(this.file, imported.dialect() == Dialect.NGINX, desired);
     }

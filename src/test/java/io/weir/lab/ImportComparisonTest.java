@@ -4,7 +4,7 @@ package io.weir.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.config.importer.Difference;
-import io.weir.config.importer.Difference.Effect;
+import io.weir.config.importer.Import.Effect;
 import io.weir.lab.ImportComparison.Finding;
 import io.weir.lab.ImportComparison.Result;
 import io.weir.testing.LabTest;

@@ -40,7 +40,11 @@ class HiddenFieldsTest {
 
     private static final JavaClasses WEIR = new ClassFileImporter()
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-            .importPaths(Proxy.class.getProtectionDomain().getCodeSource().getLocation().getPath());
+            .importPaths(Proxy.class
+                    .getProtectionDomain()
+                    .getCodeSource()
+                    .getLocation()
+                    .getPath());
 
     private static final Desired WITH_HIDDEN_FIELDS = ConfigFile.parse("""
             {:proxies [{:name "web" :mode :full-nat :listen {:interfaces ["eth0"] :addresses ["192.0.2.1" "192.0.2.2"] :port 80}
@@ -57,7 +61,8 @@ class HiddenFieldsTest {
                 .filter(call -> CREATORS.entrySet().stream()
                         .anyMatch(record -> call.getTargetOwner().isEquivalentTo(record.getKey())
                                 && !call.getOriginOwner().isEquivalentTo(record.getKey())
-                                && !record.getValue().contains(call.getOriginOwner().getSimpleName())))
+                                && !record.getValue()
+                                        .contains(call.getOriginOwner().getSimpleName())))
                 .map(JavaAccess::getDescription)
                 .toList();
     }
@@ -105,7 +110,8 @@ class HiddenFieldsTest {
     void every_with_method_keeps_the_hidden_fields() throws ReflectiveOperationException {
         Proxy proxy = WITH_HIDDEN_FIELDS.proxies().getFirst();
         Settings settings = WITH_HIDDEN_FIELDS.settings();
-        for (Record record : List.of(proxy, proxy.listen(), proxy.defaultGroup(), proxy.healthDefaults(settings), settings)) {
+        for (Record record :
+                List.of(proxy, proxy.listen(), proxy.defaultGroup(), proxy.healthDefaults(settings), settings)) {
             for (Method method : record.getClass().getMethods()) {
                 if (method.getName().startsWith("with")
                         && method.getReturnType() == record.getClass()
@@ -124,8 +130,11 @@ class HiddenFieldsTest {
 
         assertThat(strict.requireForwardSecrecy()).isTrue();
         assertThat(strict.findsBindAddress()).isTrue();
-        assertThat(Records.with(settings, "control", control.withCluster(strict)).revisions()).isTrue();
-        assertThat(Records.with(settings, "control", control.withRateLimits(control.rateLimits()))).isEqualTo(settings);
+        assertThat(Records.with(settings, "control", control.withCluster(strict))
+                        .revisions())
+                .isTrue();
+        assertThat(Records.with(settings, "control", control.withRateLimits(control.rateLimits())))
+                .isEqualTo(settings);
     }
 
     /** Calls the method with the value of each accessor that has the type of its parameter. */

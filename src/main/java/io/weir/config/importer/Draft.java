@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
-import io.weir.config.importer.Difference.Effect;
+import io.weir.config.importer.Import.Effect;
 import io.weir.model.Cidr;
+import io.weir.model.HealthCheck;
 import io.weir.model.IpAddress;
 import io.weir.model.ProxyOption;
 import java.nio.file.Path;
@@ -161,15 +162,15 @@ final class Draft {
 
     /** The interval, timeout and thresholds of a health check, clamped to Weir's limits. */
     Map<String, String> timing(Directive origin, long intervalMs, long timeoutMs, int rise, int fall) {
-        long interval = Math.clamp(intervalMs, 1000, 300_000);
-        long timeout = Math.clamp(timeoutMs, 100, 60_000);
+        long interval = Math.clamp(intervalMs, HealthCheck.MIN_INTERVAL_MS, HealthCheck.MAX_INTERVAL_MS);
+        long timeout = Math.clamp(timeoutMs, HealthCheck.MIN_TIMEOUT_MS, HealthCheck.MAX_TIMEOUT_MS);
         if (interval != intervalMs || timeout != timeoutMs) {
             remarks.differs(
                     origin,
                     "Weir checks every %d ms and waits %d ms, because its interval is 1 to 300 s and its timeout 0.1 to 60 s"
                             .formatted(interval, timeout));
         }
-        if (rise > 10 || fall > 10) {
+        if (Math.max(rise, fall) > HealthCheck.MAX_THRESHOLD) {
             remarks.differs(
                     origin, "at most 10 checks in a row decide; lengthen :interval-ms to tolerate longer failures");
         }
@@ -177,8 +178,8 @@ final class Draft {
         Map<String, String> timing = new LinkedHashMap<>();
         timing.put("interval-ms", String.valueOf(interval));
         timing.put("timeout-ms", String.valueOf(timeout));
-        timing.put("healthy-threshold", String.valueOf(Math.clamp(rise, 1, 10)));
-        timing.put("unhealthy-threshold", String.valueOf(Math.clamp(fall, 1, 10)));
+        timing.put("healthy-threshold", String.valueOf(Math.clamp(rise, 1, HealthCheck.MAX_THRESHOLD)));
+        timing.put("unhealthy-threshold", String.valueOf(Math.clamp(fall, 1, HealthCheck.MAX_THRESHOLD)));
         return timing;
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
+import io.weir.model.HealthCheck;
 import io.weir.model.PortRange;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -109,7 +110,11 @@ final class HaproxyCheck {
                 && Stream.of("send", "expect", "steps").noneMatch(keys::containsKey);
         return onlyConnects
                 ? Math.min(timeouts.getOrDefault("connect", interval), interval)
-                : Math.max(answer, Math.min(answer + timeouts.getOrDefault("connect", 0L), Math.min(interval, 60_000)));
+                : Math.max(
+                        answer,
+                        Math.min(
+                                answer + timeouts.getOrDefault("connect", 0L),
+                                Math.min(interval, HealthCheck.MAX_TIMEOUT_MS)));
     }
 
     /**

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
-import io.weir.config.importer.Difference.Effect;
+import io.weir.config.importer.Import.Effect;
+import io.weir.model.Settings;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -21,7 +22,6 @@ final class HaproxyFile {
             | no(epoll|kqueue|poll|splice|reuseport|getaddrinfo|evports) | maxpipes | maxssl.* | maxcomp.* | maxzlibmem | hard-stop-after | grace
             | external-check | insecure-.* | (pre|un|re)setenv | set-dumpable | lua-.* | server-state-.* | unix-bind | localpeer | h1-.* | h2-.*
             | expose-.* | zero-warning | strict-limits | busy-polling | default-path | httpclient\\..* | profiling\\..* | no | setcap | issuers-chain-path""");
-    private static final int USUAL_CONNECTIONS = 100_000;
 
     private final Draft draft;
     private final Remarks remarks;
@@ -79,8 +79,9 @@ final class HaproxyFile {
 
     private void global(Directive directive) {
         if (directive.keyword().equals("maxconn")) {
-            if (directive.number(1) > USUAL_CONNECTIONS) {
-                draft.settings.put("max-connections", String.valueOf(Math.min(directive.number(1), 16_777_216)));
+            if (directive.number(1) > Settings.DEFAULT.maxConnections()) {
+                draft.settings.put(
+                        "max-connections", String.valueOf(Math.min(directive.number(1), Settings.MAX_CONNECTIONS)));
             } else {
                 remarks.meaningless(directive);
             }

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
-import io.weir.config.importer.Difference.Effect;
+import io.weir.config.importer.Import.Effect;
 import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
+import io.weir.model.ProxyOption;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -261,7 +262,10 @@ final class HaproxySection {
             options.put("connection-timeout-sec", Draft.seconds(idle));
         }
         rules.inspectDelay()
-                .ifPresent(millis -> options.put("hello-timeout-ms", String.valueOf(Math.clamp(millis, 100, 300_000))));
+                .ifPresent(millis -> options.put(
+                        "hello-timeout-ms",
+                        String.valueOf(Math.clamp(
+                                millis, ProxyOption.MIN_HELLO_TIMEOUT_MS, ProxyOption.MAX_HELLO_TIMEOUT_MS))));
         ofClients.forEach(this::remark);
         Routing.Rules all = connection -> rules.refuses(connection)
                 ? Optional.empty()

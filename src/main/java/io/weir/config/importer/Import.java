@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
+import io.weir.model.IpAddress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +14,30 @@ import java.util.stream.Collectors;
 
 /** The result of converting another load balancer's configuration: Weir's file, and remarks about all differences. */
 public final class Import {
+
+    /** How a remark changes which clients or servers are served. */
+    public enum Effect {
+        /** The program answered some clients itself, with a status page or an error page. */
+        OWN_PAGE,
+        /** A server on the balancer sees the client's address. */
+        CLIENT_ADDRESS,
+        /** IPv4 clients are served by only one of the programs, or by fewer servers. */
+        IPV4_CLIENTS,
+        /** IPv6 clients are served by only one of the programs, or by fewer servers. */
+        IPV6_CLIENTS,
+        /** Programs on the balancer are not served. */
+        LOCAL_CLIENTS,
+        /** Server names that a pattern matches only in part take a different route. */
+        LONGER_NAMES,
+        /** Clients are treated differently while a server is down. */
+        SERVER_DOWN,
+        /** The line could not be converted, so any behavior may differ. */
+        ANYTHING;
+
+        static Effect clientsOf(IpAddress.Family family) {
+            return family == IpAddress.Family.V4 ? IPV4_CLIENTS : IPV6_CLIENTS;
+        }
+    }
 
     /** The input cannot be read, or the original program would refuse it too. */
     public static final class UnreadableException extends Exception {
@@ -47,7 +72,7 @@ public final class Import {
     private static final int MAX_LINES_NAMED = 12;
 
     private final Dialect dialect;
-    private final Draft draft;
+    final Draft draft;
     private final ImportedText text;
     private final Optional<VrrpFile> keepalived;
 
@@ -165,13 +190,6 @@ public final class Import {
 
     public boolean breaks() {
         return draft.remarks.anyBreaks();
-    }
-
-    /** The remarks that change which clients or servers are served. */
-    public List<Difference> differences() {
-        return draft.remarks.effects().stream()
-                .map(effect -> Difference.of(effect.getValue(), effect.getKey(), draft.services))
-                .toList();
     }
 
     /** One line for each remark, with all its line numbers, and a last line that lists the ignored directives. */

@@ -5,7 +5,6 @@ import io.weir.model.Prefixes;
 import io.weir.model.SavedText;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -53,12 +52,7 @@ final class InputFiles {
             throw new InvalidInput(
                     new Line(file, 1), "with all that it includes, the input has more than 32 MiB or 20,000 files");
         }
-        String text;
-        try {
-            text = SavedText.decode(bytes);
-        } catch (SavedText.NoTextException otherEncoding) {
-            text = new String(bytes, StandardCharsets.UTF_8);
-        }
+        String text = SavedText.decodeLeniently(bytes);
         for (char blank : ODD_BLANKS.toCharArray()) {
             text = text.replace(blank, ' ');
         }

@@ -4,6 +4,7 @@ package io.weir.config.importer;
 import io.weir.model.Group;
 import io.weir.model.IpAddress;
 import io.weir.model.PortRange;
+import io.weir.model.ProxyOption;
 import io.weir.model.Spelling;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -177,7 +178,7 @@ final class KeepalivedPool {
                 : group.block.stream()
                         .flatMap(entry -> KeepalivedVirtualServers.addresses(entry, entry.keyword()).stream())
                         .toList();
-        if (addresses.isEmpty() || addresses.size() > 16) {
+        if (addresses.isEmpty() || addresses.size() > ProxyOption.SOURCES_OF_FAMILY) {
             remarks.differs(
                     line,
                     "its group is not in the file or has more than 16 addresses, so Weir chooses the source address; list up to 16 as :source-addresses");

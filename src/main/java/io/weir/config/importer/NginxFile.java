@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
-import io.weir.config.importer.Difference.Effect;
+import io.weir.config.importer.Import.Effect;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -4,6 +4,7 @@ package io.weir.config.importer;
 import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
+import io.weir.model.ProxyOption;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -323,7 +324,10 @@ final class NginxServer {
         value("preread_timeout")
                 .ifPresent(timeout -> options.put(
                         "hello-timeout-ms",
-                        String.valueOf(Math.clamp(NginxReader.millis(timeout, timeout.word(1)), 100, 300_000))));
+                        String.valueOf(Math.clamp(
+                                NginxReader.millis(timeout, timeout.word(1)),
+                                ProxyOption.MIN_HELLO_TIMEOUT_MS,
+                                ProxyOption.MAX_HELLO_TIMEOUT_MS))));
         value("proxy_timeout")
                 .ifPresent(timeout -> listeners.forEach(listener -> options.put(
                         listener.protocol() == Protocol.UDP ? "udp-timeout-sec" : "connection-timeout-sec",

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
-import io.weir.config.importer.Difference.Effect;
+import io.weir.config.importer.Import.Effect;
 import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import io.weir.model.PortRange;
+import io.weir.model.Settings;
 import io.weir.model.Target;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -402,7 +403,7 @@ final class ProxyText {
             keys.put("backup", "true");
         }
         if (server.maxConnections > 0) {
-            keys.put("max-connections", String.valueOf(Math.min(server.maxConnections, 16_777_216)));
+            keys.put("max-connections", String.valueOf(Math.min(server.maxConnections, Settings.MAX_CONNECTIONS)));
         }
         return Set.of("ip", "host", "port").containsAll(keys.keySet())
                 ? Forms.string(server.endpoint(port(server)))

@@ -2,10 +2,13 @@
 package io.weir.config.importer;
 
 import io.weir.model.IpAddress;
+import java.math.BigDecimal;
+import java.math.RoundingMode;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -75,7 +78,7 @@ final class VrrpText {
             return Optional.empty();
         }
         List<Directive> obsolete =
-                stopped.map(program -> VrrpTracking.of(program, top)).orElse(List.of());
+                stopped.map(program -> trackersOf(program, top)).orElse(List.of());
         obsolete.forEach(this::remove);
         Set<String> names =
                 obsolete.stream().map(script -> script.wordOr(1, "")).collect(Collectors.toSet());
@@ -85,7 +88,7 @@ final class VrrpText {
         String text = withWeir(top);
         List<String> notes = new ArrayList<>();
         obsolete.forEach(script -> notes.add(script.line + ": " + script.excerpt() + ": replaced by weir_ready"));
-        VrrpTracking.others(obsolete, top)
+        otherTrackers(obsolete, top)
                 .forEach(script -> notes.add(script.line + ": " + script.excerpt()
                         + ": it stays; remove it if it fails without the old program, or this host gets no VIP"));
         draft.remarks.all().forEach(remark -> notes.add(remark.about().line + ": " + remark.message()));
@@ -93,7 +96,7 @@ final class VrrpText {
     }
 
     private VrrpFile file(String text, List<Directive> top, List<String> notes) {
-        VrrpTracking.failoverPause(instances(top)).ifPresent(notes::add);
+        failoverPause(instances(top)).ifPresent(notes::add);
         return new VrrpFile(
                 text,
                 Optional.ofNullable(draft.settings.get("vrrp-notify-fifo")),
@@ -267,5 +270,52 @@ final class VrrpText {
                     "its closing brace has no line of its own; add to keepalived's new file by hand: "
                             + lines.strip().replaceAll("\\s+", " "));
         }
+    }
+
+    /**
+     * The scripts and tracked processes that mention the program in their name or command. They fail once it is
+     * stopped.
+     */
+    private static List<Directive> trackersOf(String program, List<Directive> top) {
+        return definitions(top)
+                .filter(definition -> Stream.concat(Stream.of(definition), definition.block.stream())
+                        .flatMap(line -> line.from(1).stream())
+                        .anyMatch(word -> word.toLowerCase(Locale.ROOT).contains(program)))
+                .toList();
+    }
+
+    /** The scripts and tracked processes that are neither Weir's nor in {@code known}. */
+    private static List<Directive> otherTrackers(List<Directive> known, List<Directive> top) {
+        return definitions(top)
+                .filter(definition ->
+                        !known.contains(definition) && !definition.wordOr(1, "").startsWith("weir_"))
+                .toList();
+    }
+
+    private static Stream<Directive> definitions(List<Directive> top) {
+        return top.stream()
+                .filter(directive -> Patterns.matches(directive.keyword(), "vrrp_script|vrrp_track_process"));
+    }
+
+    /**
+     * Estimates the failover time. A backup waits for 3 + (256 - priority) / 256 advert intervals (RFC 5798, section
+     * 6.1), which is 3.6 at priority 100.
+     */
+    private static Optional<String> failoverPause(List<Directive> instances) {
+        return instances.stream()
+                .map(instance -> instance.all("advert_int")
+                        .map(line -> line.wordOr(1, ""))
+                        .filter(seconds -> Patterns.matches(seconds, "[0-9]{1,3}(\\.[0-9]{1,6})?"))
+                        .map(BigDecimal::new)
+                        .findFirst()
+                        .orElse(BigDecimal.ONE))
+                .max(BigDecimal::compareTo)
+                .map(seconds ->
+                        "With advert_int %s, connections pause for about %s s when the master dies. To change that, edit keepalived's file on both hosts; values below 1 need vrrp_version 3."
+                                .formatted(
+                                        seconds.toPlainString(),
+                                        seconds.multiply(new BigDecimal("3.6"))
+                                                .setScale(1, RoundingMode.HALF_UP)
+                                                .toPlainString()));
     }
 }

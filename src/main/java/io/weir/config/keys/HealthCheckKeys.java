@@ -30,16 +30,20 @@ public final class HealthCheckKeys {
     private HealthCheckKeys() {}
 
     private static Optional<HealthCheck> read(Keys<HealthCheck> keys) {
-        Kind<Integer> thresholds = Kind.whole("thresholds are", 1, 10);
+        Kind<Integer> thresholds = Kind.whole("thresholds are", 1, HealthCheck.MAX_THRESHOLD);
         HealthCheck check = new HealthCheck(
                 keys.key("type", "how a target is checked").optional(TYPE, HealthCheck::type),
                 keys.key("path", "of the HTTP request").optional(PATH, HealthCheck::path),
                 keys.key("interval-ms", "between two checks")
-                        .optional(Kind.millis(1000, 300_000), HealthCheck::interval),
+                        .optional(
+                                Kind.millis(HealthCheck.MIN_INTERVAL_MS, HealthCheck.MAX_INTERVAL_MS),
+                                HealthCheck::interval),
                 keys.key(
                                 "timeout-ms",
                                 "of one check; it may exceed the interval, and the checks of a target never overlap")
-                        .optional(Kind.millis(100, 60_000), HealthCheck::timeout),
+                        .optional(
+                                Kind.millis(HealthCheck.MIN_TIMEOUT_MS, HealthCheck.MAX_TIMEOUT_MS),
+                                HealthCheck::timeout),
                 keys.key("healthy-threshold", "successes in a row").optional(thresholds, HealthCheck::healthyThreshold),
                 keys.key("unhealthy-threshold", "failures in a row")
                         .optional(thresholds, HealthCheck::unhealthyThreshold),

@@ -50,7 +50,7 @@ public final class SettingsKeys {
                         .optional(Kind.flag(), Settings::statsEnabled),
                 timeouts(keys.part(Settings::timeouts)),
                 atStart.key("max-connections", "size of the flow table")
-                        .optional(Kind.whole("connections are", 1, 16_777_216), Settings::maxConnections),
+                        .optional(Kind.whole("connections are", 1, Settings.MAX_CONNECTIONS), Settings::maxConnections),
                 keys.key("xdp-mode", "how the data path is attached")
                         .optional(Kind.oneOf(XdpMode.class), Settings::xdpMode),
                 keys.key(

@@ -13,6 +13,7 @@ import io.weir.model.Destination;
 import io.weir.model.Endpoint;
 import io.weir.model.HealthCheck;
 import io.weir.model.PortRange;
+import io.weir.model.Settings;
 import io.weir.model.Target;
 import io.weir.model.TargetOptions;
 import java.time.Duration;
@@ -34,7 +35,7 @@ public final class TargetKeys {
     private static final Kind<Integer> WEIGHT = Kind.whole("weights are", 0, Target.MAX_WEIGHT);
     private static final int EQUAL_WEIGHT = 100;
 
-    private static final Kind<Integer> CONNECTIONS = Kind.whole("connections are", 1, 16_777_216);
+    private static final Kind<Integer> CONNECTIONS = Kind.whole("connections are", 1, Settings.MAX_CONNECTIONS);
 
     private static final Pattern NUMERIC = Pattern.compile("[0-9./ ]+");
 

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 /** Finds valid settings that have no effect, or probably not the intended one. */
@@ -66,10 +67,11 @@ public final class IneffectiveSettings {
         IneffectiveSettings found = new IneffectiveSettings(desired, lines);
         found.sections();
         found.checks();
-        found.helloKeys();
-        found.sourceKeys();
-        found.localClients();
-        found.poolKeys();
+        found.forEachProxy(found::helloKeys);
+        found.forEachProxy(found::sourceKeys);
+        found.commonSourceAddresses();
+        found.forEachProxy(found::localClients);
+        found.forEachProxy(found::poolKeys);
         found.origins();
         found.metricsPath();
         hosts.forEach(found::name);
@@ -107,38 +109,38 @@ public final class IneffectiveSettings {
                 .distinct();
     }
 
-    private void poolKeys() {
+    private void forEachProxy(BiConsumer<String, Proxy> check) {
         for (int i = 0; i < desired.proxies().size(); i++) {
-            Proxy proxy = desired.proxies().get(i);
-            String path = Paths.item("proxies", i);
-            boolean hasTcp = proxy.listen().protocols().contains(Protocol.TCP);
-            if (proxy.groups()
-                    .flatMap(group -> group.options().values().stream())
-                    .noneMatch(TargetOptions::backup)) {
-                unused(path, "without a target with :backup true", "min-targets", "use-backups", "failback");
-            } else if (!proxy.isChecked(desired.settings())) {
-                warn(path, "its backups never take over without health checks: give it a :health-check");
-            }
-            if (!hasTcp) {
-                unused(path, "in a proxy that takes no TCP", "retries", "on-unhealthy", "connection-timeout-sec");
-            }
-            if (!proxy.listen().protocols().contains(Protocol.UDP)) {
-                unused(path, "in a proxy that takes no UDP", "udp-timeout-sec");
-            }
-            if (!proxy.isChecked(desired.settings())) {
-                unused(path, "without a :health-check", "notify");
-            } else if (!hasTcp
-                    && proxy.groups()
-                            .flatMap(group -> group.targets().stream())
-                            .map(target -> target.healthCheck().orElse(proxy.healthDefaults(desired.settings())))
-                            .anyMatch(check -> check.needsPort()
-                                    && !Set.of(HealthCheck.Type.UDP, HealthCheck.Type.DNS)
-                                            .contains(check.type())
-                                    && check.port().isEmpty())) {
-                warn(
-                        path,
-                        "takes only UDP, but its targets are checked by TCP on the same port: write :health-check {:type :udp}, :dns or :ping, or the :port that takes TCP");
-            }
+            check.accept(Paths.item("proxies", i), desired.proxies().get(i));
+        }
+    }
+
+    private void poolKeys(String path, Proxy proxy) {
+        boolean hasTcp = proxy.listen().protocols().contains(Protocol.TCP);
+        if (proxy.groups().flatMap(group -> group.options().values().stream()).noneMatch(TargetOptions::backup)) {
+            unused(path, "without a target with :backup true", "min-targets", "use-backups", "failback");
+        } else if (!proxy.isChecked(desired.settings())) {
+            warn(path, "its backups never take over without health checks: give it a :health-check");
+        }
+        if (!hasTcp) {
+            unused(path, "in a proxy that takes no TCP", "retries", "on-unhealthy", "connection-timeout-sec");
+        }
+        if (!proxy.listen().protocols().contains(Protocol.UDP)) {
+            unused(path, "in a proxy that takes no UDP", "udp-timeout-sec");
+        }
+        if (!proxy.isChecked(desired.settings())) {
+            unused(path, "without a :health-check", "notify");
+        } else if (!hasTcp
+                && proxy.groups()
+                        .flatMap(group -> group.targets().stream())
+                        .map(target -> target.healthCheck().orElse(proxy.healthDefaults(desired.settings())))
+                        .anyMatch(check -> check.needsPort()
+                                && !Set.of(HealthCheck.Type.UDP, HealthCheck.Type.DNS)
+                                        .contains(check.type())
+                                && check.port().isEmpty())) {
+            warn(
+                    path,
+                    "takes only UDP, but its targets are checked by TCP on the same port: write :health-check {:type :udp}, :dns or :ping, or the :port that takes TCP");
         }
     }
 
@@ -175,36 +177,28 @@ public final class IneffectiveSettings {
         }
     }
 
-    private void helloKeys() {
-        for (int i = 0; i < desired.proxies().size(); i++) {
-            Proxy proxy = desired.proxies().get(i);
-            String path = Paths.item("proxies", i);
-            if (proxy.sniRoutes().isEmpty()) {
-                proxy.option(ProxyOption.HELLO_TIMEOUT)
-                        .ifPresent(_ -> warn(Paths.key(path, "hello-timeout-ms"), NO_HELLO));
-                if (proxy.option(ProxyOption.WHEN_NO_NAME) == WhenNoName.REJECT) {
-                    warn(Paths.key(path, "when-no-name"), NO_HELLO);
-                }
+    private void helloKeys(String path, Proxy proxy) {
+        if (proxy.sniRoutes().isEmpty()) {
+            proxy.option(ProxyOption.HELLO_TIMEOUT).ifPresent(_ -> warn(Paths.key(path, "hello-timeout-ms"), NO_HELLO));
+            if (proxy.option(ProxyOption.WHEN_NO_NAME) == WhenNoName.REJECT) {
+                warn(Paths.key(path, "when-no-name"), NO_HELLO);
             }
         }
     }
 
-    private void localClients() {
-        for (int i = 0; i < desired.proxies().size(); i++) {
-            Proxy proxy = desired.proxies().get(i);
-            boolean hasKey = proxy.option(ProxyOption.LOCAL_CLIENTS);
-            boolean takesLoopback = proxy.listen().addresses().stream().anyMatch(IpAddress::isLoopback)
-                    || (hasKey && proxy.listen().address().isEmpty());
-            if (takesLoopback
-                    && proxy.option(ProxyOption.MODE) == Mode.NAT
-                    && !proxy.translatesSource()
-                    && !proxy.groups()
-                            .flatMap(group -> group.targets().stream())
-                            .allMatch(IneffectiveSettings::isLoopback)) {
-                warn(
-                        Paths.key(Paths.item("proxies", i), hasKey ? "local-clients" : "listen"),
-                        "with :mode :nat, clients of 127.0.0.1 and ::1 reach only targets on a loopback address: write :hairpin true");
-            }
+    private void localClients(String path, Proxy proxy) {
+        boolean hasKey = proxy.option(ProxyOption.LOCAL_CLIENTS);
+        boolean takesLoopback = proxy.listen().addresses().stream().anyMatch(IpAddress::isLoopback)
+                || (hasKey && proxy.listen().address().isEmpty());
+        if (takesLoopback
+                && proxy.option(ProxyOption.MODE) == Mode.NAT
+                && !proxy.translatesSource()
+                && !proxy.groups()
+                        .flatMap(group -> group.targets().stream())
+                        .allMatch(IneffectiveSettings::isLoopback)) {
+            warn(
+                    Paths.key(path, hasKey ? "local-clients" : "listen"),
+                    "with :mode :nat, clients of 127.0.0.1 and ::1 reach only targets on a loopback address: write :hairpin true");
         }
     }
 
@@ -213,40 +207,35 @@ public final class IneffectiveSettings {
                 && fixed.endpoint().address().isLoopback();
     }
 
-    private void sourceKeys() {
-        for (int i = 0; i < desired.proxies().size(); i++) {
-            Proxy proxy = desired.proxies().get(i);
-            String path = Paths.item("proxies", i);
-            if (!proxy.translatesSource()
-                    && !proxy.hasTunnel()
-                    && proxy.option(ProxyOption.SOURCE_ADDRESSES).isPresent()) {
-                warn(Paths.key(path, "source-addresses"), NO_SOURCE);
-            }
-            if (proxy.directReturn().isEmpty() && proxy.option(ProxyOption.ENCAPSULATION) != Encapsulation.NONE) {
-                warn(Paths.key(path, "encapsulation"), "does nothing without :mode :dsr");
-            }
-            if (proxy.option(ProxyOption.ENCAPSULATION) != Encapsulation.GUE
-                    && !proxy.option(ProxyOption.GUE_PORT).equals(ProxyOption.GUE_PORT.defaultValue())) {
-                warn(Paths.key(path, "gue-port"), "does nothing without :encapsulation :gue");
-            }
-            if (proxy.option(ProxyOption.ANNOUNCE) != Announce.ALWAYS
-                    && !(desired.settings().bgp().enabled()
-                            && proxy.listen().address().isPresent())) {
-                warn(
-                        Paths.key(path, "announce"),
-                        "does nothing without the listener's :address and :bgp {:enabled true} in the settings");
-            }
-            if (proxy.option(ProxyOption.HAIRPIN) && proxy.directReturn().isPresent()) {
-                warn(
-                        Paths.key(path, "hairpin"),
-                        "does nothing in :mode :dsr, where targets answer all clients directly");
-            }
-            if (proxy.option(ProxyOption.HAIRPIN) && proxy.option(ProxyOption.MODE) == Mode.FULL_NAT) {
-                warn(
-                        Paths.key(path, "hairpin"),
-                        "does nothing in :mode :full-nat, where all clients get a source address");
-            }
+    private void sourceKeys(String path, Proxy proxy) {
+        if (!proxy.translatesSource()
+                && !proxy.hasTunnel()
+                && proxy.option(ProxyOption.SOURCE_ADDRESSES).isPresent()) {
+            warn(Paths.key(path, "source-addresses"), NO_SOURCE);
         }
+        if (proxy.directReturn().isEmpty() && proxy.option(ProxyOption.ENCAPSULATION) != Encapsulation.NONE) {
+            warn(Paths.key(path, "encapsulation"), "does nothing without :mode :dsr");
+        }
+        if (proxy.option(ProxyOption.ENCAPSULATION) != Encapsulation.GUE
+                && !proxy.option(ProxyOption.GUE_PORT).equals(ProxyOption.GUE_PORT.defaultValue())) {
+            warn(Paths.key(path, "gue-port"), "does nothing without :encapsulation :gue");
+        }
+        if (proxy.option(ProxyOption.ANNOUNCE) != Announce.ALWAYS
+                && !(desired.settings().bgp().enabled()
+                        && proxy.listen().address().isPresent())) {
+            warn(
+                    Paths.key(path, "announce"),
+                    "does nothing without the listener's :address and :bgp {:enabled true} in the settings");
+        }
+        if (proxy.option(ProxyOption.HAIRPIN) && proxy.directReturn().isPresent()) {
+            warn(Paths.key(path, "hairpin"), "does nothing in :mode :dsr, where targets answer all clients directly");
+        }
+        if (proxy.option(ProxyOption.HAIRPIN) && proxy.option(ProxyOption.MODE) == Mode.FULL_NAT) {
+            warn(Paths.key(path, "hairpin"), "does nothing in :mode :full-nat, where all clients get a source address");
+        }
+    }
+
+    private void commonSourceAddresses() {
         if (!desired.settings().sourceAddresses().isEmpty()
                 && desired.proxies().stream().noneMatch(Proxy::translatesSource)) {
             warn("settings.source-addresses", NO_SOURCE);

@@ -302,8 +302,8 @@ public interface Kind<T> extends Reader<T> {
                 () -> Map.of("oneOf", List.of(plain.schema(), map.schema())));
     }
 
-    /** A vector of items that are only read, not written. */
-    static <T> Reader<List<T>> items(Reader<T> reader, String allowed) {
+    /** Reads all items of a vector, so that each error is reported. */
+    private static <T> Reader<List<T>> items(Reader<T> reader, String allowed) {
         return value -> value.items(allowed).flatMap(items -> {
             List<T> good = new ArrayList<>();
             items.forEach(item -> reader.read(item).ifPresent(good::add));

@@ -4,9 +4,10 @@ import io.weir.config.edn.ConfigFindings;
 import io.weir.config.edn.Edn;
 import io.weir.config.edn.Paths;
 import io.weir.config.edn.Secrets;
-import java.util.AbstractList;
+import io.weir.model.MappedList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /** A value of the document with its path. Readers report their errors to it. */
 public record Value(Edn edn, String path, ConfigFindings findings) {
@@ -47,26 +48,14 @@ public record Value(Edn edn, String path, ConfigFindings findings) {
 
     /** The items of a vector, each with its path. For any other value, reports an error and returns nothing. */
     public Optional<List<Value>> items(String allowed) {
-        return edn instanceof Edn.Vector vector ? Optional.of(new Items(vector.items())) : refuseFor(allowed);
-    }
-
-    /** Builds the paths of items on demand, because a large file has many values and few errors. */
-    private final class Items extends AbstractList<Value> {
-        private final List<Edn> values;
-
-        Items(List<Edn> values) {
-            this.values = values;
+        if (!(edn instanceof Edn.Vector vector)) {
+            return refuseFor(allowed);
         }
-
-        @Override
-        public Value get(int index) {
-            return new Value(values.get(index), Paths.item(path, index), findings);
-        }
-
-        @Override
-        public int size() {
-            return values.size();
-        }
+        // The paths are built on demand, because a large file has many values and few errors.
+        List<Integer> indices =
+                IntStream.range(0, vector.items().size()).boxed().toList();
+        return Optional.of(
+                MappedList.of(indices, i -> new Value(vector.items().get(i), Paths.item(path, i), findings)));
     }
 
     Value at(String key, Edn below) {

@@ -1,5 +1,6 @@
 package io.weir.config.setup;
 
+import io.weir.model.Cluster;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
@@ -13,7 +14,7 @@ import java.util.stream.Collectors;
 /** Generates {@code weir.edn} for a setup request. */
 final class ConfigurationDraft {
 
-    private static final int CLUSTER_PORT = 7946;
+    private static final int CLUSTER_PORT = Cluster.DEFAULT.bindPort();
 
     static final String OPTIONS = ";; `weir setup --join` reads this: ";
 

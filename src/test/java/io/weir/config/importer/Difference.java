@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
-import io.weir.model.IpAddress;
+import io.weir.config.importer.Import.Effect;
 import io.weir.model.PortRange;
 import java.util.Collection;
 import java.util.HashSet;
@@ -18,36 +18,20 @@ import java.util.stream.Stream;
  */
 public record Difference(Effect effect, int line, Set<PortRange> ports) {
 
-    public enum Effect {
-        /** The program answered some clients itself, with a status page or an error page. */
-        OWN_PAGE,
-        /** A server on the balancer sees the client's address. */
-        CLIENT_ADDRESS,
-        /** IPv4 clients are served by only one of the programs, or by fewer servers. */
-        IPV4_CLIENTS,
-        /** The same for IPv6 clients. */
-        IPV6_CLIENTS,
-        /** Programs on the balancer are not served. */
-        LOCAL_CLIENTS,
-        /** Server names that a pattern matches only in part take a different route. */
-        LONGER_NAMES,
-        /** Clients are treated differently while a server is down. */
-        SERVER_DOWN,
-        /** The line could not be converted, so any behavior may differ. */
-        ANYTHING;
-
-        static Effect clientsOf(IpAddress.Family family) {
-            return family == IpAddress.Family.V4 ? IPV4_CLIENTS : IPV6_CLIENTS;
-        }
-    }
-
     private static final Pattern PORTS = Pattern.compile("(?:^|:)([0-9]{1,5})(?:-([0-9]{1,5}))?(?=,|$)");
 
     public boolean appliesTo(int port) {
         return ports.isEmpty() || ports.stream().anyMatch(range -> range.contains(port));
     }
 
-    static Difference of(Effect effect, Directive about, Collection<Draft.Service> services) {
+    /** The remarks of an import that change which clients or servers are served. */
+    public static List<Difference> allOf(Import imported) {
+        return imported.draft.remarks.effects().stream()
+                .map(effect -> of(effect.getValue(), effect.getKey(), imported.draft.services))
+                .toList();
+    }
+
+    private static Difference of(Effect effect, Directive about, Collection<Draft.Service> services) {
         Set<PortRange> ports = new HashSet<>();
         // Read the ports from the directives first, because skipped listeners are not part of any service.
         tree(about)
