@@ -71,7 +71,7 @@ final class Remarks {
     void unknown(Directive about) {
         breaks(
                 about,
-                "the importer does not know this, and it may affect routing or security; look up what it does, and remove it if that is not needed");
+                "this is unknown to the importer, and may affect routing or security; look up what it does, and remove it if that is not needed");
     }
 
     void meaningless(Directive directive) {
