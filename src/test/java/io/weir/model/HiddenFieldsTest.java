@@ -35,7 +35,7 @@ class HiddenFieldsTest {
             Cluster.class, List.of("ClusterKeys"),
             ControlPlane.class, List.of("SettingsKeys"),
             Settings.class, List.of("SettingsKeys"),
-            Probe.class, List.of("HealthChecks", "CheckRoutes"),
+            Probe.class, List.of("HealthChecks", "ProbeRoutes"),
             Connections.Page.class, List.of());
 
     private static final JavaClasses WEIR = new ClassFileImporter()
