@@ -12,7 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file that tells whether this host may have the VIPs: {@code ready}, or {@code not-ready} and the reason. The VRRP
+ * A file that states whether this host may have the VIPs: {@code ready}, or {@code not-ready} and the reason. The VRRP
  * daemon reads it every second with {@code weir-ready}, which starts no JVM. The file stays when the node stops or
  * crashes, because the data path keeps forwarding. A node is ready when the data path is attached to the interfaces of
  * all listeners, and when the node was in sync with its peers once since the data path was loaded. A node that restarts
