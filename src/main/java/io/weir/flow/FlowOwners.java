@@ -8,40 +8,20 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Knows which nodes carry a flow, including this node. It gives each peer's stream access to the flows of the other
- * nodes.
+ * Knows which nodes carry a flow, including this node. It gives each peer's stream access to the other nodes' flows.
+ *
+ * @param own this node's flow table
+ * @param carried the index of this node's flows
+ * @param givenUp receives each flow that this node gives up to a peer
+ * @param sendOpened sends a flow to a peer as an opened one
  */
-final class FlowOwners {
-
-    private final OwnFlows own;
-    private final OwnFlowIndex carried;
-    private final Map<NodeId, OutgoingStream> outgoing;
-    private final Map<NodeId, IncomingStream> incoming;
-    private final Consumer<FlowRecord> givenUp;
-    private final BiConsumer<OutgoingStream, FlowRecord> sendOpened;
-
-    /**
-     * @param own this node's flow table
-     * @param carried the index of this node's flows
-     * @param outgoing streams to the peers
-     * @param incoming streams from the peers
-     * @param givenUp receives each flow that this node gives up to a peer
-     * @param sendOpened sends a flow to a peer as an opened one
-     */
-    FlowOwners(
-            OwnFlows own,
-            OwnFlowIndex carried,
-            Map<NodeId, OutgoingStream> outgoing,
-            Map<NodeId, IncomingStream> incoming,
-            Consumer<FlowRecord> givenUp,
-            BiConsumer<OutgoingStream, FlowRecord> sendOpened) {
-        this.own = own;
-        this.carried = carried;
-        this.outgoing = outgoing;
-        this.incoming = incoming;
-        this.givenUp = givenUp;
-        this.sendOpened = sendOpened;
-    }
+record FlowOwners(
+        OwnFlows own,
+        OwnFlowIndex carried,
+        Map<NodeId, OutgoingStream> outgoing,
+        Map<NodeId, IncomingStream> incoming,
+        Consumer<FlowRecord> givenUp,
+        BiConsumer<OutgoingStream, FlowRecord> sendOpened) {
 
     /** Whether this node carries the flow itself. */
     boolean isOwn(FlowRecord flow) {

@@ -8,7 +8,6 @@ import io.weir.model.ProxyTarget;
 import io.weir.policy.SharedFact.Drain;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -124,13 +123,9 @@ public final class DrainWait {
 
     void tick(long now) {
         departed.replaceAll((id, until) -> isHeld.test(id) ? Math.max(until, now + holdMs) : until);
-        for (Iterator<Map.Entry<NodeId, Long>> all = departed.entrySet().iterator(); all.hasNext(); ) {
-            Map.Entry<NodeId, Long> next = all.next();
-            if (now >= next.getValue()) {
-                all.remove();
-                forget(next.getKey());
-            }
-        }
+        Set<NodeId> waitedFor = new TreeSet<>(departed.keySet());
+        departed.values().removeIf(until -> now >= until);
+        waitedFor.stream().filter(id -> !departed.containsKey(id)).forEach(this::forget);
         reportParticipants();
     }
 

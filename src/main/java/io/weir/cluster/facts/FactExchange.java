@@ -69,7 +69,6 @@ public final class FactExchange {
         this.sender = new FactSender(network, random, peers, store, shared, trust, counters);
         this.conflicts = new HealthConflicts(store, local, trust);
         this.drains = new DrainWait(shared.contains(Kind.DRAIN), sync.conntrack(), network, listener);
-
         this.nextExchange = start.now() + random.nextLong(this.interval);
     }
 
@@ -191,7 +190,12 @@ public final class FactExchange {
         trust.share(sync.health());
         boolean checksChanged = trust.setCheckers(sync.checkers());
         if (!change.isNone()) {
-            forget(change.removed());
+            if (!change.removed().isEmpty()) {
+                listener.unshared(change.removed());
+            }
+            if (change.removed().contains(Kind.HEALTH)) {
+                trust.stopSharing(self);
+            }
             drains.share(sync.drain());
             exchangeWithAll(clock);
         }
@@ -207,15 +211,6 @@ public final class FactExchange {
                 conditions.forced().forEach((target, healthy) -> forced(Map.of(target, Optional.of(healthy)), clock));
             }
             learned(store.configuredFacts(key -> added.contains(key.kind())));
-        }
-    }
-
-    private void forget(Set<Kind> kinds) {
-        if (!kinds.isEmpty()) {
-            listener.unshared(kinds);
-        }
-        if (kinds.contains(Kind.HEALTH)) {
-            trust.stopSharing(self);
         }
     }
 

@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * The peers that are up, each with the state of its exchange: whether its facts have been fetched, and whether it knows
@@ -101,12 +102,9 @@ final class FactPeers {
     }
 
     private Set<NodeId> matching(Predicate<Peer> which) {
-        Set<NodeId> matching = new TreeSet<>();
-        peers.forEach((id, peer) -> {
-            if (which.test(peer)) {
-                matching.add(id);
-            }
-        });
-        return matching;
+        return peers.entrySet().stream()
+                .filter(peer -> which.test(peer.getValue()))
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 }

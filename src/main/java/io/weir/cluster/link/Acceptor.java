@@ -135,7 +135,7 @@ final class Acceptor implements AutoCloseable {
             if (session.key() != 0
                     && context.security().get().keyring().byId(session.key()).isEmpty()) {
                 if (invitations.redeem(session)) {
-                    LOG.info("cluster: {} has fetched the keys with an invitation", LinkRefusals.name(from));
+                    LOG.info("cluster: {} has fetched the keys with an invitation", from.getHostAddress());
                 }
                 return Optional.empty();
             }
@@ -143,7 +143,7 @@ final class Acceptor implements AutoCloseable {
         } catch (RefusedLinkException refused) {
             refuse(caller.rejection().orElse(refused.refusal()), from, early);
         } catch (DeclinedLinkException declined) {
-            LOG.debug("cluster: no connection with {}: {}", LinkRefusals.name(from), declined.getMessage());
+            LOG.debug("cluster: no connection with {}: {}", from.getHostAddress(), declined.getMessage());
         } catch (IOException broken) {
             refuse(caller.rejection().orElse(LinkRefusal.TRUNCATED), from, early);
         } finally {
@@ -155,9 +155,9 @@ final class Acceptor implements AutoCloseable {
 
     private void refuse(LinkRefusal why, InetAddress from, boolean early) {
         if (early && why == LinkRefusal.TRUNCATED) {
-            LOG.debug("cluster: {} called before this node listened, and hung up", LinkRefusals.name(from));
+            LOG.debug("cluster: {} called before this node listened, and hung up", from.getHostAddress());
         } else {
-            context.refusals().add(why, LinkRefusals.name(from));
+            context.refusals().add(why, from.getHostAddress());
         }
     }
 

@@ -16,18 +16,10 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 
 /** Opens connections to peers, with a time limit. */
-final class Dialer {
+record Dialer(IpAddress bind, LinkContext context) {
 
     static final int HANDSHAKE_TIMEOUT_MILLIS = 2000;
     static final int BUFFER_BYTES = 16 << 10;
-
-    private final IpAddress bind;
-    private final LinkContext context;
-
-    Dialer(IpAddress bind, LinkContext context) {
-        this.bind = bind;
-        this.context = context;
-    }
 
     String nameOf(DialTarget callee) {
         return callee.text(context.handler());

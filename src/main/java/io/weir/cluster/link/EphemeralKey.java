@@ -40,12 +40,7 @@ final class EphemeralKey {
 
     /** The public key, little-endian as in RFC 7748. */
     byte[] publicKey() {
-        byte[] bigEndian = ((XECPublicKey) pair.getPublic()).getU().toByteArray();
-        byte[] bytes = new byte[BYTES];
-        for (int i = 0; i < Math.min(BYTES, bigEndian.length); i++) {
-            bytes[i] = bigEndian[bigEndian.length - 1 - i];
-        }
-        return bytes;
+        return Arrays.copyOf(reversed(((XECPublicKey) pair.getPublic()).getU().toByteArray()), BYTES);
     }
 
     /**
@@ -55,7 +50,7 @@ final class EphemeralKey {
      *     make the secret zero
      */
     byte[] agree(byte[] other) throws RefusedLinkException {
-        BigInteger coordinate = coordinate(other);
+        BigInteger coordinate = new BigInteger(1, reversed(other));
         if (coordinate.compareTo(PRIME) >= 0) {
             throw new RefusedLinkException(LinkRefusal.MALFORMED);
         }
@@ -77,12 +72,12 @@ final class EphemeralKey {
         }
     }
 
-    private static BigInteger coordinate(byte[] littleEndian) {
-        byte[] bigEndian = new byte[littleEndian.length];
-        for (int i = 0; i < littleEndian.length; i++) {
-            bigEndian[i] = littleEndian[littleEndian.length - 1 - i];
+    private static byte[] reversed(byte[] bytes) {
+        byte[] reversed = new byte[bytes.length];
+        for (int i = 0; i < bytes.length; i++) {
+            reversed[i] = bytes[bytes.length - 1 - i];
         }
-        return new BigInteger(1, bigEndian);
+        return reversed;
     }
 
     private static IllegalStateException noX25519(GeneralSecurityException cause) {

@@ -27,33 +27,19 @@ import java.util.function.UnaryOperator;
  * <p>With version 1 there is no key exchange and no forward secrecy: with the shared key, recorded sessions can be
  * decrypted. Without any key, there is no encryption either.
  */
-final class Handshake {
+record Handshake(
+        Identity self,
+        Keyring keyring,
+        boolean requireForwardSecrecy,
+        SecureRandom random,
+        Supplier<EphemeralKey> ephemeralKeys) {
 
     /** The limit for the first frame, before the peer is authenticated. It is more than any identity needs. */
     private static final int IDENTITY_BYTES = 1024;
 
-    private final Identity self;
-    private final Keyring keyring;
-    private final boolean requireForwardSecrecy;
-    private final SecureRandom random;
-    private final Supplier<EphemeralKey> ephemeralKeys;
-
     /** Throws to abort the handshake if the wrong node has answered. */
     interface AnswerCheck {
         void require(Identity answering) throws IOException;
-    }
-
-    Handshake(
-            Identity self,
-            Keyring keyring,
-            boolean requireForwardSecrecy,
-            SecureRandom random,
-            Supplier<EphemeralKey> ephemeralKeys) {
-        this.self = self;
-        this.keyring = keyring;
-        this.requireForwardSecrecy = requireForwardSecrecy;
-        this.random = random;
-        this.ephemeralKeys = ephemeralKeys;
     }
 
     /**

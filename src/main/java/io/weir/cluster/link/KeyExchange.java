@@ -22,30 +22,16 @@ import java.util.function.Supplier;
  * <p>The session's keys are derived from the shared key, the secret of the two X25519 keys and the hash of all messages.
  * The private keys are discarded after the handshake; without one of them, recorded sessions cannot be decrypted.
  */
-final class KeyExchange {
+record KeyExchange(
+        ClusterKey shared,
+        Transcript transcript,
+        Supplier<EphemeralKey> ephemeralKeys,
+        InputStream in,
+        OutputStream out) {
 
     private static final byte[] GREETING = ClusterKey.ascii("weir link greeting");
     private static final byte[] BY_CALLER = ClusterKey.ascii("weir link key of caller");
     private static final byte[] BY_CALLED = ClusterKey.ascii("weir link key of called");
-
-    private final ClusterKey shared;
-    private final Transcript transcript;
-    private final Supplier<EphemeralKey> ephemeralKeys;
-    private final InputStream in;
-    private final OutputStream out;
-
-    KeyExchange(
-            ClusterKey shared,
-            Transcript greetings,
-            Supplier<EphemeralKey> ephemeralKeys,
-            InputStream in,
-            OutputStream out) {
-        this.shared = shared;
-        this.transcript = greetings;
-        this.ephemeralKeys = ephemeralKeys;
-        this.in = in;
-        this.out = out;
-    }
 
     /** Runs the exchange on the side that opened the connection. */
     SessionKeys call() throws IOException {

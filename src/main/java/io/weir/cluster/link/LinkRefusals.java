@@ -1,13 +1,11 @@
 package io.weir.cluster.link;
 
 import io.weir.model.LogPause;
-import java.net.InetAddress;
 import java.time.Duration;
-import java.util.EnumMap;
-import java.util.Map;
-import java.util.Objects;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,26 +15,22 @@ final class LinkRefusals {
     private static final Logger LOG = LoggerFactory.getLogger(LinkRefusals.class);
     private static final Duration PAUSE = Duration.ofMinutes(1);
 
-    private final Map<LinkRefusal, Tally> tallies = new EnumMap<>(LinkRefusal.class);
+    private final List<Tally> tallies;
 
     private record Tally(AtomicLong count, LogPause pause) {}
 
     LinkRefusals(LongSupplier nanos) {
-        for (LinkRefusal refusal : LinkRefusal.values()) {
-            tallies.put(refusal, new Tally(new AtomicLong(), new LogPause(PAUSE, nanos)));
-        }
+        tallies = Stream.of(LinkRefusal.values())
+                .map(_ -> new Tally(new AtomicLong(), new LogPause(PAUSE, nanos)))
+                .toList();
     }
 
     public long count(LinkRefusal refusal) {
-        return tally(refusal).count().get();
-    }
-
-    private Tally tally(LinkRefusal refusal) {
-        return Objects.requireNonNull(tallies.get(refusal));
+        return tallies.get(refusal.ordinal()).count().get();
     }
 
     void add(LinkRefusal refusal, String peer) {
-        Tally tally = tally(refusal);
+        Tally tally = tallies.get(refusal.ordinal());
         tally.count().incrementAndGet();
         tally.pause()
                 .write(more -> LOG.warn(
@@ -46,9 +40,5 @@ final class LinkRefusals {
                         refusal.label(),
                         refusal.advice().isEmpty() ? "" : ": " + refusal.advice(),
                         more));
-    }
-
-    static String name(InetAddress address) {
-        return address.getHostAddress();
     }
 }

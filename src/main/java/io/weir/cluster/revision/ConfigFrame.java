@@ -19,8 +19,6 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface ConfigFrame {
 
-    List<String> texts();
-
     /**
      * A node's state, sent every second and after each change. An absent id is an empty text.
      *
@@ -30,25 +28,14 @@ public sealed interface ConfigFrame {
      * @param isOut whether the node is unable to take a VIP
      */
     record Status(Set<String> held, String running, String refused, String refusal, String proposed, boolean isOut)
-            implements ConfigFrame {
-        @Override
-        public List<String> texts() {
-            return List.of(
-                    "status", String.join(" ", held), running, refused, refusal, proposed, String.valueOf(isOut));
-        }
-    }
+            implements ConfigFrame {}
 
     /**
      * Asks a peer to check a proposed revision.
      *
      * @param isDryRun whether the revision is only checked, and will not be stored
      */
-    record Check(Revision revision, boolean isDryRun) implements ConfigFrame {
-        @Override
-        public List<String> texts() {
-            return List.of("check", revision.stored(), String.valueOf(isDryRun));
-        }
-    }
+    record Check(Revision revision, boolean isDryRun) implements ConfigFrame {}
 
     /**
      * The answer to {@link Check}.
@@ -56,60 +43,40 @@ public sealed interface ConfigFrame {
      * @param refusal why the node cannot run the revision; empty if it can
      * @param stranded the node's connections to targets that the revision removes, by proxy
      */
-    record Verdict(String id, String refusal, Map<String, Long> stranded) implements ConfigFrame {
-        @Override
-        public List<String> texts() {
-            return List.of(
-                    "verdict",
-                    id,
-                    refusal,
-                    stranded.entrySet().stream().map(Object::toString).collect(Collectors.joining(" ")));
-        }
-    }
+    record Verdict(String id, String refusal, Map<String, Long> stranded) implements ConfigFrame {}
 
-    record Want(List<String> ids) implements ConfigFrame {
-        @Override
-        public List<String> texts() {
-            return List.of("want", String.join(" ", ids));
-        }
-    }
+    record Want(List<String> ids) implements ConfigFrame {}
 
-    record Copy(Revision revision) implements ConfigFrame {
-        @Override
-        public List<String> texts() {
-            return List.of("copy", revision.stored());
-        }
-    }
+    record Copy(Revision revision) implements ConfigFrame {}
 
     /** The fingerprint of a node's running configuration. Sent every second, even by nodes without revisions. */
-    record Serves(String fingerprint, boolean hasRevisions) implements ConfigFrame {
-        @Override
-        public List<String> texts() {
-            return List.of("serves", fingerprint, String.valueOf(hasRevisions));
-        }
-    }
+    record Serves(String fingerprint, boolean hasRevisions) implements ConfigFrame {}
 
     /** Asks for {@link Served}. */
-    record Show() implements ConfigFrame {
-        @Override
-        public List<String> texts() {
-            return List.of("show");
-        }
-    }
+    record Show() implements ConfigFrame {}
 
-    record Served(String text) implements ConfigFrame {
-        @Override
-        public List<String> texts() {
-            return List.of("served", text);
-        }
-    }
+    record Served(String text) implements ConfigFrame {}
 
     /** Asks a peer to forget a dead node. */
-    record Forget(NodeId node) implements ConfigFrame {
-        @Override
-        public List<String> texts() {
-            return List.of("forget", node.name());
-        }
+    record Forget(NodeId node) implements ConfigFrame {}
+
+    private List<String> texts() {
+        return switch (this) {
+            case Status(var held, var running, var refused, var refusal, var proposed, var isOut) ->
+                List.of("status", String.join(" ", held), running, refused, refusal, proposed, String.valueOf(isOut));
+            case Check(var revision, var isDryRun) -> List.of("check", revision.stored(), String.valueOf(isDryRun));
+            case Verdict(var id, var refusal, var stranded) -> List.of("verdict", id, refusal, pairs(stranded));
+            case Want(var ids) -> List.of("want", String.join(" ", ids));
+            case Copy(var revision) -> List.of("copy", revision.stored());
+            case Serves(var hash, var hasRevisions) -> List.of("serves", hash, String.valueOf(hasRevisions));
+            case Show() -> List.of("show");
+            case Served(var text) -> List.of("served", text);
+            case Forget(var node) -> List.of("forget", node.name());
+        };
+    }
+
+    private static String pairs(Map<String, Long> counts) {
+        return counts.entrySet().stream().map(Object::toString).collect(Collectors.joining(" "));
     }
 
     default byte[] bytes() {

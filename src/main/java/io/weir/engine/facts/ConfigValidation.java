@@ -10,8 +10,10 @@ import io.weir.model.Desired;
 import io.weir.model.Heap;
 import io.weir.model.HeapNeed.AddressRoom;
 import io.weir.model.PoolRules;
+import io.weir.model.Prefixes;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
 import io.weir.model.Rules;
 import io.weir.model.SourceRoute;
 import io.weir.model.SourceRoute.Source;
@@ -28,6 +30,8 @@ import java.util.stream.IntStream;
 
 /** Refuses a configuration that contradicts itself or that this node cannot carry out. Reports the first problem. */
 final class ConfigValidation {
+
+    private static final List<ProxyOption<Optional<Prefixes>>> LISTS = List.of(ProxyOption.ALLOW, ProxyOption.DENY);
 
     private ConfigValidation() {}
 
@@ -61,6 +65,33 @@ final class ConfigValidation {
             refuseTooManyAddresses(desired, state.observed());
         }
         return desired;
+    }
+
+    /**
+     * Resolves client lists that only name a file, by using the content that the node has already read from it. API callers
+     * cannot make the node read a file.
+     *
+     * @throws RefusedException if no running proxy has such a file
+     */
+    static Proxy withListFiles(Proxy proxy, State state) {
+        Proxy result = proxy;
+        for (ProxyOption<Optional<Prefixes>> option : LISTS) {
+            Optional<Prefixes> named = proxy.option(option).filter(list -> !list.isRead());
+            if (named.isPresent()) {
+                Prefixes read = state.desired().stream()
+                        .flatMap(desired -> desired.proxies().stream())
+                        .flatMap(running -> LISTS.stream().flatMap(each -> running.option(each).stream()))
+                        .filter(list -> list.file().equals(named.get().file()))
+                        .findFirst()
+                        .orElseThrow(() -> new RefusedException(
+                                Reason.INVALID_GROUP,
+                                "proxy '" + proxy.name() + "': only the configuration file may name the file "
+                                        + named.get()
+                                        + ": write it there and run 'weir reload', or send the prefixes"));
+                result = result.with(option, Optional.empty()).with(option, Optional.of(read));
+            }
+        }
+        return result;
     }
 
     private static void refuseTooManyAddresses(Desired desired, Observed observed) {

@@ -30,7 +30,8 @@ public final class StateFold {
         return switch (event) {
             case Event.Apply apply -> applied(state, apply.desired());
             case Event.Replace replace -> applied(state, withInterfaces(replace.desired(), state));
-            case Event.AddProxy add -> changed(state, proxies -> proxies.add(ListFiles.resolved(add.proxy(), state)));
+            case Event.AddProxy add ->
+                changed(state, proxies -> proxies.add(ConfigValidation.withListFiles(add.proxy(), state)));
             case Event.RemoveProxy remove ->
                 changed(state, proxies -> proxies.remove(position(proxies, remove.name())));
             case Event.AddRoute add ->
@@ -79,7 +80,7 @@ public final class StateFold {
 
     private static State applied(State state, Desired desired) {
         List<Proxy> proxies = desired.proxies().stream()
-                .map(proxy -> ListFiles.resolved(proxy, state))
+                .map(proxy -> ConfigValidation.withListFiles(proxy, state))
                 .toList();
         return state.with(ConfigValidation.checked(new Desired(proxies, desired.settings()), state));
     }

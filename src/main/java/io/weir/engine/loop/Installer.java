@@ -154,12 +154,7 @@ final class Installer {
     }
 
     private static void restore(Map<String, Hook> hooks, String name, Image before) {
-        Hook hook = before.hooks().get(name);
-        if (hook == null) {
-            hooks.remove(name);
-        } else {
-            hooks.put(name, hook);
-        }
+        hooks.compute(name, (_, _) -> before.hooks().get(name));
     }
 
     private static Image withHooks(Image image, Map<String, Hook> hooks) {

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -123,15 +124,7 @@ public final class ImagePlanner {
             parts.add(part);
         }
         changed.values().forEach(proxyParts::removed);
-        proxyParts
-                .proxies()
-                .added()
-                .forEach(part -> groups.claim(part.defaultGroup().kind()));
-        proxyParts
-                .routes()
-                .added()
-                .forEach(route ->
-                        route.keys().forEach(key -> groups.claim(route.group().kind())));
+        forEachUse(proxyParts.proxies().added(), proxyParts.routes().added(), groups::claim);
     }
 
     /** The parts of changed and removed proxies, by name. */
@@ -154,15 +147,14 @@ public final class ImagePlanner {
 
     private void release() {
         proxyParts.groups().removed().forEach(group -> targets.release(group.targets()));
-        proxyParts
-                .proxies()
-                .removed()
-                .forEach(part -> groups.release(part.defaultGroup().kind()));
-        proxyParts
-                .routes()
-                .removed()
-                .forEach(route ->
-                        route.keys().forEach(key -> groups.release(route.group().kind())));
+        forEachUse(proxyParts.proxies().removed(), proxyParts.routes().removed(), groups::release);
+    }
+
+    /** Visits a group once for each proxy that has it as its default, and once for each route key that leads to it. */
+    private static void forEachUse(List<ProxyPart> proxies, List<RoutePart> routes, Consumer<GroupKind> visitor) {
+        proxies.forEach(part -> visitor.accept(part.defaultGroup().kind()));
+        routes.forEach(
+                route -> route.keys().forEach(_ -> visitor.accept(route.group().kind())));
     }
 
     /** Records which group replaces which, so that a new group can inherit the old number. */

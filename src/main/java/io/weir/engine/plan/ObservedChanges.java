@@ -62,11 +62,7 @@ public record ObservedChanges(
     }
 
     private static Set<String> hosts(Map<String, List<IpAddress>> before, Map<String, List<IpAddress>> after) {
-        if (before == after) {
-            return Set.of();
-        }
-        Set<String> hosts = new HashSet<>(before.keySet());
-        hosts.addAll(after.keySet());
+        Set<String> hosts = new HashSet<>(changed(before, after));
         hosts.removeIf(host -> before.getOrDefault(host, List.of()).equals(after.getOrDefault(host, List.of())));
         return hosts;
     }
