@@ -22,6 +22,9 @@ office "$PACKAGE"
 
 follow getting-started 1
 says '^web-[12]$'
+kill_machine lb-1
+start lb-1
+await "the single node serves after a reboot" serves
 type_on lb-1 "sudo weir setup --undo; ! ip address | grep -F 192.0.2.80/ && weir check | grep 'no proxy'"
 in_machine lb-1 apt-get purge -y -q weir >/dev/null
 follow getting-started 2

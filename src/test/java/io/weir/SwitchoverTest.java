@@ -36,6 +36,8 @@ import org.junit.jupiter.api.io.TempDir;
 class SwitchoverTest {
 
     private static final String HAPROXY = "listen web\nmode tcp\nbind 192.0.2.80:80\nserver a 192.0.2.21:80\n";
+    private static final String NGINX =
+            "events {}\nstream { server { listen 192.0.2.80:80; proxy_pass 192.0.2.21:80; } }\n";
     private static final String EMPTY = "{:proxies []}\n";
     private static final String KEEPALIVED = """
             vrrp_script check_proxy {
@@ -111,6 +113,34 @@ class SwitchoverTest {
                         "With advert_int 2, connections pause for about 7.2 s",
                         "vrrp_script check_disk: it stays",
                         "systemctl stop keepalived && systemctl disable --now haproxy && systemctl enable weir");
+    }
+
+    @Test
+    void setup_replaces_nginx_and_undo_brings_it_back() throws IOException {
+        String original = KEEPALIVED.replace("haproxy", "nginx");
+        write("keepalived/keepalived.conf", original);
+        Path nginx = write("nginx/nginx.conf", NGINX);
+
+        assertThat(setup("--from", nginx.toString())).as(err.toString()).isZero();
+
+        assertThat(etc.resolve("weir/weir.edn")).content().contains("192.0.2.21");
+        assertThat(keepalived).content().contains("weir_ready", "weir_vips").doesNotContain("nginx");
+        assertThat(out.toString()).contains("systemctl disable --now nginx");
+        assertThat(new SetupUndo(etc).plan()).contains("  systemctl enable --now nginx");
+        assertThat(setup("--undo")).as(err.toString()).isZero();
+        assertThat(keepalived).hasContent(original);
+        assertThat(etc.resolve("weir/weir.edn")).hasContent(EMPTY);
+    }
+
+    @Test
+    void an_nginx_that_may_serve_sites_keeps_running_and_stays_tracked() throws IOException {
+        write("keepalived/keepalived.conf", KEEPALIVED.replace("haproxy", "nginx"));
+        Path nginx = write("nginx/nginx.conf", NGINX + "http { include sites-enabled/*; }\n");
+
+        assertThat(setup("--from", nginx.toString())).as(err.toString()).isZero();
+
+        assertThat(keepalived).content().contains("weir_ready", "pgrep -x nginx");
+        assertThat(out.toString()).contains("systemctl reload nginx").doesNotContain("disable --now nginx");
     }
 
     @Test
