@@ -78,9 +78,9 @@ class CircuitTest {
             answers nothing                        | 1:5/5/5 31: 32:3/0/0 61: 62:0/3/3 92: | O H H H O H
             a late answer from before it opened    | 1:5/5/5 31: 32:0/2/2                 | O H O
             no outcomes at all                     | 1:5/5/5 31: 32:3/0/0 91: 92:         | O H H H O
-            nobody comes                           | 1:5/5/5 31: 66: 67:                  | O H H C
-            one comes and goes well                | 1:5/5/5 31: 40:1/1/0 66: 67:         | O H H H C
-            one comes and hangs                    | 1:5/5/5 31: 40:1/0/0 67: 97:         | O H H H H
+            no trial connection                    | 1:5/5/5 31: 66: 67:                  | O H H C
+            one successful trial connection        | 1:5/5/5 31: 40:1/1/0 66: 67:         | O H H H C
+            one hanging trial connection           | 1:5/5/5 31: 40:1/0/0 67: 97:         | O H H H H
             opened and closed by the operator      | 1:OPEN 60: 61:CLOSE 62:              | O O C C
             counts begin anew after a close        | 1:5/5/5 2:CLOSE 3:4/4/4 4:1/1/1      | O C C O
             counts begin anew after a reset        | 1:4/4/4 2:RESET 3:4/4/4              | C C C

@@ -18,12 +18,12 @@ class LeastConnectionsTest {
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
             equal counts keep equal shares                 | 10/50 10/50         | true  | 50 50
-            nobody has any                                 | 0/70 0/30           | true  | 70 30
-            counts as the weights want them                | 70/70 30/30         | true  | 70 30
-            weights are left aside                         | 50/70 50/30         | false | 50 50
-            who has more gets less                         | 20/50 10/50         | true  | 42 58
-            who has more for its weight gets less          | 50/70 50/30         | true  | 78 22
-            who has more gets less, whatever the weights   | 20/70 10/30         | false | 42 58
+            no connections                                 | 0/70 0/30           | true  | 70 30
+            counts match the weights                       | 70/70 30/30         | true  | 70 30
+            weights are ignored                            | 50/70 50/30         | false | 50 50
+            the busier target gets less                    | 20/50 10/50         | true  | 42 58
+            busier per weight gets less                    | 50/70 50/30         | true  | 78 22
+            busier gets less, ignoring weights             | 20/70 10/30         | false | 42 58
             an empty one is not flooded                    | 100000/50 0/50      | true  | 6 94
             one of three is full                           | 1000/34 10/33 10/33 | true  | 6 47 47
             """)

@@ -19,8 +19,8 @@ class RecoveryTest {
             shortly before all of it         | 10000 | 34999     | 75  | 35000
             all of it                        | 10000 | 35000     | 100 | -
             long after                       | 10000 | 999999999 | 100 | -
-            nobody looked for two steps      | 10000 | 29000     | 75  | 35000
-            no steps are wanted              | 0     | 5000      | 100 | -
+            two steps without a poll         | 10000 | 29000     | 75  | 35000
+            recovery steps are disabled      | 0     | 5000      | 100 | -
             the clock of another node is ahead | 10000 | 4000    | 25  | 15000
             """)
     void the_weight_recovers_in_four_steps(String situation, long stepMs, long now, int percent, String next) {

@@ -118,11 +118,11 @@ class SharedFactTest {
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
             open wins within an epoch               | 1 OPEN 1   | 1 CLOSED 2 | 1 OPEN 1
-            a close that knew of it wins            | 1 OPEN 1   | 2 CLOSED 2 | 2 CLOSED 2
+            a close in the next epoch wins          | 1 OPEN 1   | 2 CLOSED 2 | 2 CLOSED 2
             open again after that                   | 2 CLOSED 2 | 2 OPEN 3   | 2 OPEN 3
-            a close of an older one is too late     | 3 OPEN 1   | 2 CLOSED 9 | 3 OPEN 1
-            the operator's word is above a counter's | 1 HELD 1  | 1 OPEN 2   | 1 HELD 1
-            of two of the same, the later           | 1 OPEN 1   | 1 OPEN 2   | 1 OPEN 2
+            a close in an older epoch loses         | 3 OPEN 1   | 2 CLOSED 9 | 3 OPEN 1
+            a manual open beats an automatic one     | 1 HELD 1  | 1 OPEN 2   | 1 HELD 1
+            the later of two equal states wins      | 1 OPEN 1   | 1 OPEN 2   | 1 OPEN 2
             """)
     void an_open_circuit_wins_unless_a_later_epoch_closes_it(String rule, String one, String other, String merged) {
         assertThat(SharedFact.merge(circuit(one), circuit(other))).isEqualTo(circuit(merged));

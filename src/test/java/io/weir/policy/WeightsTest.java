@@ -17,7 +17,7 @@ class WeightsTest {
     /** Each candidate has its weight and letters for its conditions, see {@link #candidate}. */
     @ParameterizedTest(name = "{0}: {1} is {2}")
     @CsvSource(delimiter = '|', textBlock = """
-            nothing bears on anybody               | 50 30 20          | 50 30 20
+            no conditions                          | 50 30 20          | 50 30 20
             the middle one is unhealthy            | 50 30-u 20        | 71 0 29
             the middle one is drained              | 50 30-d 20        | 71 0 29
             the first one has no address           | 50-n 30 20        | 0 60 40
@@ -25,13 +25,13 @@ class WeightsTest {
             only one is left                       | 50-u 30-u 20      | 0 0 100
             rounding down and up                   | 34 33 33-u        | 51 49 0
             far apart and large                    | 65535 1 65535-u   | 131069 2 0
-            the rest of a rounding goes to the first | 1 1 1 1 1 1 1 1 1-u | 2 1 1 1 1 1 1 1 0
+            the rounding remainder goes to the first | 1 1 1 1 1 1 1 1 1-u | 2 1 1 1 1 1 1 1 0
             a single target                        | 100               | 100
             a single target, unhealthy             | 100-u             | 100
             a single target, cut off               | 100-c             | 100
             a single target, on trial              | 100-h10           | 100
             a single target, recovering            | 100-r25           | 100
-            a single target, drained: it wins      | 100-d             | 0
+            a single target, drained               | 100-d             | 0
             a single target, drained and unhealthy | 100-du            | 0
             a single target without interface      | 100-i             | 0
             all unhealthy                          | 50-u 30-u 20-u    | 50 30 20
@@ -39,7 +39,7 @@ class WeightsTest {
             all failed, the first is drained too   | 50-du 30-u 20-u   | 0 60 40
             all failed, the first is down          | 50-a 30-u 20-c    | 0 60 40
             all drained                            | 50-d 30-d 20-d    | 0 0 0
-            all firmly out                         | 50-d 30-a 20-i    | 0 0 0
+            all definitely out                     | 50-d 30-a 20-i    | 0 0 0
             all failed while one recovered before  | 50-ur25 30-u 20-u | 50 30 20
             one recovers, at 25 %                  | 50 30-r25 20      | 64 10 26
             one recovers, at 75 %                  | 50 30-r75 20      | 54 24 22

@@ -19,13 +19,13 @@ class NamedAddressesTest {
             delimiter = '|',
             value = {
                 "an answer is used as it is                    | 1 2                     | 1 2   | ''",
-                "what one answer lacks stays                   | 1 2, 2                  | 1 2   | ''",
-                "what two answers in a row lack is only known  | 1 2, 2, 2               | 2     | 1",
-                "answers that name a part in turns have all    | 1 2, 2 3, 1 2, 2 3, 1 2 | 1 2 3 | ''",
+                "an address missing once stays in use          | 1 2, 2                  | 1 2   | ''",
+                "an address missing twice is only remembered   | 1 2, 2, 2               | 2     | 1",
+                "rotating partial answers keep all addresses   | 1 2, 2 3, 1 2, 2 3, 1 2 | 1 2 3 | ''",
                 "new addresses replace the old ones at once    | 1 2, 3                  | 3     | 1 2",
-                "what was replaced does not come back by a part| 1 2, 3, 3 4             | 3 4   | 1 2",
+                "a partial answer restores no replaced address | 1 2, 3, 3 4             | 3 4   | 1 2",
                 "a family without addresses has none at once   | 1 2, -                  | ''    | 1 2",
-                "what comes back is used at once               | 1 2, 2, 2, 2, 1 2       | 1 2   | ''",
+                "a returning address is used at once           | 1 2, 2, 2, 2, 1 2       | 1 2   | ''",
                 "a whole answer applies at once                | 1 2, 0 2                | 0 2   | 1",
                 "ten answers without it are remembered         | 1 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2    | 2 | 1",
                 "after eleven it is forgotten                  | 1 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2 | 2 | ''"
