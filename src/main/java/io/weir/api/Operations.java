@@ -28,7 +28,6 @@ public interface Operations extends AutoCloseable {
      */
     void replace(Desired desired);
 
-    /** The listening services. */
     Proxies proxies();
 
     /** The source routes of a proxy. Each operation on them checks that the proxy exists. */
@@ -57,19 +56,15 @@ public interface Operations extends AutoCloseable {
     /** The interfaces that the data path is attached to. */
     Interfaces interfaces();
 
-    /** Health of targets. */
     Health health();
 
-    /** Drained targets. */
     Drains drains();
 
-    /** Circuit breakers. */
     Circuits circuits();
 
     /** The host names of targets. */
     Dns dns();
 
-    /** Limits of new connections. */
     RateLimiting rateLimits();
 
     /** Turns flow events and the totals of each connection on or off. */

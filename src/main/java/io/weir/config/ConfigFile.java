@@ -25,8 +25,14 @@ import io.weir.model.Group;
 import io.weir.model.Heap;
 import io.weir.model.HeapNeed;
 import io.weir.model.Proxy;
+import io.weir.model.SavedText;
 import io.weir.model.Settings;
 import io.weir.model.SourceRoute;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,8 +45,8 @@ import java.util.stream.Stream;
 /** A valid configuration with the line numbers of its file. */
 public final class ConfigFile {
 
-    /** The maximum size of a configuration file, in bytes. */
-    public static final int MAX_BYTES = FileText.MAX_BYTES;
+    /** The maximum size of a configuration file. Ten thousand proxies with ten targets each take about half of it. */
+    public static final int MAX_BYTES = 8 << 20;
 
     private static final String ALLOWED = "a configuration is a map {:proxies [{…}] :settings {…}}";
 
@@ -74,7 +80,7 @@ public final class ConfigFile {
      * @throws ConfigException with all errors, also if the file cannot be read
      */
     public static Desired loadWritten(Path file) {
-        String text = FileText.of(file, (int) Math.min(Heap.LIMIT / 8, 1 << 30));
+        String text = text(file, (int) Math.min(Heap.LIMIT / 8, 1 << 30));
         return PrefixFiles.unread(() -> read(document(text, file.toString(), Integer.MAX_VALUE), file.toString()))
                 .desired();
     }
@@ -91,7 +97,7 @@ public final class ConfigFile {
 
     /** Like {@link #load}, and keeps the line numbers. */
     public static ConfigFile read(Path file) {
-        ConfigFile read = read(FileText.of(file), file.toString());
+        ConfigFile read = read(text(file), file.toString());
         return new ConfigFile(read.name, read.desired, read.lines, Optional.of(file));
     }
 
@@ -101,12 +107,35 @@ public final class ConfigFile {
      * @throws ConfigException if it cannot be read
      */
     public static String text(Path file) {
-        return FileText.of(file);
+        return text(file, MAX_BYTES);
     }
 
     /** Reads the text of a saved revision. The size limit is doubled, because the text includes its lists of clients. */
     public static String revisionText(Path file) {
-        return FileText.of(file, 2 * FileText.MAX_BYTES);
+        return text(file, 2 * MAX_BYTES);
+    }
+
+    private static String text(Path file, int maxBytes) {
+        try (InputStream stream = Files.newInputStream(file)) {
+            byte[] bytes = stream.readNBytes(maxBytes + 1);
+            if (bytes.length > maxBytes) {
+                throw failure(file, 0, "is larger than " + (maxBytes >> 20) + " MiB");
+            }
+            return SavedText.decode(bytes);
+        } catch (SavedText.NoTextException noText) {
+            throw failure(file, noText.line(), String.valueOf(noText.getMessage()));
+        } catch (NoSuchFileException missing) {
+            throw failure(file, 0, "there is no such file");
+        } catch (AccessDeniedException denied) {
+            throw failure(file, 0, "may not be read by this user");
+        } catch (IOException broken) {
+            throw failure(
+                    file, 0, Files.isDirectory(file) ? "is a directory" : "cannot be read: " + broken.getMessage());
+        }
+    }
+
+    private static ConfigException failure(Path file, int line, String message) {
+        return new ConfigException(file.toString(), List.of(new ConfigError("", line, message)));
     }
 
     /** The file; empty if the text was not read from a file. */

@@ -32,7 +32,6 @@ public final class ConfigParts {
 
     private ConfigParts() {}
 
-    /** A whole configuration. */
     public static ConfigFile file(Object tree) {
         return ConfigFile.read(PlainTree.edn(tree), "");
     }
@@ -67,7 +66,6 @@ public final class ConfigParts {
         return read(tree, HealthCheckKeys.STRUCTURE.over(base));
     }
 
-    /** {@code :rate-limits}. */
     public static RateLimits rateLimits(Object tree) {
         return read(tree, ControlKeys.RATE_LIMITS);
     }

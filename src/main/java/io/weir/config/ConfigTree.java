@@ -23,7 +23,6 @@ public final class ConfigTree {
 
     private ConfigTree() {}
 
-    /** The whole file. */
     public static Map<String, Object> of(Desired desired) {
         Map<String, Object> tree = new LinkedHashMap<>();
         tree.put("proxies", MappedList.of(desired.proxies(), ConfigTree::of));

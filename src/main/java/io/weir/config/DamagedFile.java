@@ -38,7 +38,7 @@ public final class DamagedFile {
             return Optional.empty(); // a pipe can be read only once
         }
         try (InputStream stream = Files.newInputStream(file)) {
-            return Optional.of(location(SavedText.decodeLeniently(stream.readNBytes(FileText.MAX_BYTES))));
+            return Optional.of(location(SavedText.decodeLeniently(stream.readNBytes(ConfigFile.MAX_BYTES))));
         } catch (IOException unreadable) {
             return Optional.empty();
         }

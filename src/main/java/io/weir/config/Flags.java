@@ -27,7 +27,6 @@ import java.util.Set;
  */
 public record Flags(List<String> interfaces, int port, String target) {
 
-    /** The name of the one proxy. */
     public static final String PROXY = "default";
 
     public Flags {

@@ -12,59 +12,36 @@ public sealed interface Edn {
     int line();
 
     /** The value as errors describe it: its type, and the value itself if it is short. */
-    String description();
-
-    record Text(String value, int line) implements Edn {
-        @Override
-        public String description() {
-            return "the string \"" + Excerpt.of(value) + "\"";
-        }
+    default String description() {
+        return switch (this) {
+            case Text text -> "the string \"" + Excerpt.of(text.value()) + "\"";
+            case Whole whole -> "the number " + whole.value();
+            case Fraction fraction -> "the number " + fraction.value();
+            case Flag flag -> Boolean.toString(flag.value());
+            case Word word -> "the keyword :" + Excerpt.of(word.name());
+            case Nil _ -> "nil";
+            case Vector _ -> "a vector";
+            case Table _ -> "a map";
+            case Foreign foreign -> foreign.description();
+        };
     }
 
-    record Whole(long value, int line) implements Edn {
-        @Override
-        public String description() {
-            return "the number " + value;
-        }
-    }
+    record Text(String value, int line) implements Edn {}
 
-    record Fraction(double value, int line) implements Edn {
-        @Override
-        public String description() {
-            return "the number " + value;
-        }
-    }
+    record Whole(long value, int line) implements Edn {}
 
-    record Flag(boolean value, int line) implements Edn {
-        @Override
-        public String description() {
-            return Boolean.toString(value);
-        }
-    }
+    record Fraction(double value, int line) implements Edn {}
+
+    record Flag(boolean value, int line) implements Edn {}
 
     /** A keyword; its name is kept without the colon. */
-    record Word(String name, int line) implements Edn {
-        @Override
-        public String description() {
-            return "the keyword :" + Excerpt.of(name);
-        }
-    }
+    record Word(String name, int line) implements Edn {}
 
-    record Nil(int line) implements Edn {
-        @Override
-        public String description() {
-            return "nil";
-        }
-    }
+    record Nil(int line) implements Edn {}
 
     record Vector(List<Edn> items, int line) implements Edn {
         public Vector {
             items = List.copyOf(items);
-        }
-
-        @Override
-        public String description() {
-            return "a vector";
         }
     }
 
@@ -80,11 +57,6 @@ public sealed interface Edn {
                             entry.key() instanceof Word word && word.name().equals(key))
                     .map(Entry::value)
                     .findFirst();
-        }
-
-        @Override
-        public String description() {
-            return "a map";
         }
     }
 

@@ -115,11 +115,8 @@ final class EdnText implements Parseable {
 
     @Override
     public int read() {
-        if (position == text.length()) {
-            position++;
-            return END_OF_INPUT;
-        }
-        if (position > text.length()) {
+        if (position >= text.length()) {
+            position = text.length() + 1; // so that unread returns to the end
             return END_OF_INPUT;
         }
         if (position - tokenStart > MAX_TOKEN) {

@@ -12,7 +12,6 @@ public final class Excerpt {
         return of(text, MAX_LENGTH);
     }
 
-    /** The message of an exception. */
     public static String of(Exception refused) {
         return message(String.valueOf(refused.getMessage()));
     }

@@ -6,14 +6,10 @@ final class InvalidInput extends RuntimeException {
 
     private static final long serialVersionUID = 1;
 
-    private final transient Line line;
+    final transient Line line;
 
     InvalidInput(Line line, String cause) {
         super(cause, null, false, false);
         this.line = line;
-    }
-
-    Line line() {
-        return line;
     }
 }

@@ -67,7 +67,7 @@ public final class KeepalivedReader {
         try {
             reader.read(file, reader.draft.files.lines(file), 0);
         } catch (IOException | InvalidInput | Unsupported failure) {
-            String where = failure instanceof InvalidInput invalid ? invalid.line() + ": " : "";
+            String where = failure instanceof InvalidInput invalid ? invalid.line + ": " : "";
             throw new UncheckedIOException("cannot read " + where + failure.getMessage(), new IOException(failure));
         }
         return new Unexpanded(

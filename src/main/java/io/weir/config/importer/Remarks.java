@@ -79,7 +79,7 @@ final class Remarks {
     }
 
     void refused(InvalidInput refusal) {
-        refusals.add(refusal.line() + ": " + refusal.getMessage());
+        refusals.add(refusal.line + ": " + refusal.getMessage());
     }
 
     /** Reads each directive, and continues after an error, so that all errors of a file are reported at once. */

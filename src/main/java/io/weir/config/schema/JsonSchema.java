@@ -26,7 +26,6 @@ public final class JsonSchema {
         return map;
     }
 
-    /** A reference to a named schema. */
     public static Map<String, Object> reference(String name) {
         return Map.of("$ref", "#/components/schemas/" + name);
     }

@@ -129,7 +129,6 @@ public final class Keys<R> {
             return section.inherited(name, kind, value.apply(defaults.orElseThrow()));
         }
 
-        /** A required key. */
         public <T> Optional<T> required(Kind<T> kind, String allowed, Function<R, T> value) {
             declare(kind, Optional.empty(), "", value.andThen(Optional::of));
             return section.required(name, kind, allowed);

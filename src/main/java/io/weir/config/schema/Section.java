@@ -89,7 +89,6 @@ public final class Section {
         return entries.containsKey(key) ? own : fallback;
     }
 
-    /** A required key. */
     public <T> Optional<T> required(String key, Reader<T> reader, String allowed) {
         if (!has(key)) {
             known.add(key);
