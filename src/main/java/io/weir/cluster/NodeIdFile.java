@@ -7,7 +7,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.UUID;
 
-/** A file of one line with a generated node name. */
+/** Stores a generated node id in a one-line file. */
 public final class NodeIdFile {
 
     private static final int MAX_BYTES = 4096;
@@ -29,7 +29,7 @@ public final class NodeIdFile {
         }
     }
 
-    /** Whether Weir has made this id up. An operator may write another one into the file. */
+    /** Whether Weir generated this id. An operator may also write an id into the file. */
     public static boolean isGenerated(NodeId node) {
         return node.name().matches("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
     }

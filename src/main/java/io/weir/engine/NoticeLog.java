@@ -16,7 +16,7 @@ public final class NoticeLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(NoticeLog.class);
 
-    /** How many notices can wait: enough for all targets of a host that fails. */
+    /** The queue size for notices: enough for all targets of a failed host. */
     public static final int CAPACITY = 4096;
 
     private final Subscription<Notice> notices;
@@ -52,7 +52,7 @@ public final class NoticeLog {
         }
     }
 
-    /** @param text empty if nothing is logged */
+    /** @param text the log line; empty if nothing is logged */
     record Line(boolean isBad, String text) {}
 
     static Line line(Notice notice) {
