@@ -21,10 +21,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 
 /** One node with a proxy for each way in which a connection can fail. */
 @LabTest
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class DiagnosisTest {
 
     private static final String STRANGER = "192.0.2.11";
@@ -87,6 +91,7 @@ class DiagnosisTest {
     }
 
     @Test
+    @Order(8)
     void each_kind_of_failure_is_counted_once_and_is_listed_and_logged() throws IOException {
         site.serverHost(2).run("ip route add unreachable 192.0.2.12");
         site.client()
@@ -130,6 +135,7 @@ class DiagnosisTest {
     }
 
     @Test
+    @Order(1)
     void what_fails_or_ends_while_no_node_runs_is_logged_with_its_proxy_after_the_start() throws IOException {
         node.kill();
         fail(Site.CLIENT_V4, 95);
@@ -156,6 +162,7 @@ class DiagnosisTest {
     }
 
     @Test
+    @Order(6)
     void explain_is_about_the_next_connection_once_that_of_a_port_is_over() throws IOException {
         for (int round = 0; round < 4; round++) {
             JsonNode answer = explain(Site.CLIENT_V4 + ":25000", "86");
@@ -174,6 +181,7 @@ class DiagnosisTest {
     }
 
     @Test
+    @Order(4)
     void explain_knows_a_port_that_is_in_use_at_the_target_by_another_listener() throws IOException {
         for (int port = 26_000; port < 26_008; port++) {
             site.lab().closes(from(port, 91)).ask();
@@ -186,6 +194,7 @@ class DiagnosisTest {
     }
 
     @Test
+    @Order(10)
     void a_closed_connection_is_not_open_although_its_record_is_still_there() throws IOException {
         site.lab().closes(Conversation.tcp(site.client(), Site.VIP_V4, 98)).ask();
         try (Conversation brief = Conversation.tcp(site.client(), Site.VIP_V4, 98)) {
@@ -204,6 +213,7 @@ class DiagnosisTest {
     }
 
     @Test
+    @Order(9)
     void a_flood_is_counted_whole_and_logged_at_a_bounded_rate() {
         int clients = 3000;
         long began = System.nanoTime();
@@ -225,6 +235,7 @@ class DiagnosisTest {
     }
 
     @Test
+    @Order(3)
     void explain_names_the_target_that_each_connection_then_gets() throws IOException {
         Set<String> servers = new HashSet<>();
         for (int port = 20_000; port < 20_024; port++) {
@@ -245,6 +256,7 @@ class DiagnosisTest {
     }
 
     @Test
+    @Order(2)
     void explain_takes_no_turn_and_makes_no_record() throws IOException {
         for (int round = 0; round < 3; round++) {
             long before =
@@ -268,6 +280,7 @@ class DiagnosisTest {
     }
 
     @Test
+    @Order(7)
     void explain_gives_shares_routes_and_the_step_that_refuses() {
         assertThat(explain(Site.CLIENT_V4, "80").path("shares").toString())
                 .isEqualTo(
@@ -295,6 +308,7 @@ class DiagnosisTest {
     }
 
     @Test
+    @Order(5)
     void explain_is_told_of_datagrams_and_of_names_by_its_options() throws IOException {
         Conversation datagrams = site.lab().closes(Conversation.udp(site.client(), Site.VIP_V4, 91));
         datagrams.ask();
@@ -309,6 +323,7 @@ class DiagnosisTest {
     }
 
     @Test
+    @Order(11)
     void a_backup_says_where_the_traffic_is() throws IOException {
         Files.writeString(site.lab().file("vrrp"), "INSTANCE \"clients\" BACKUP 100\n", StandardOpenOption.WRITE);
         Await.until(

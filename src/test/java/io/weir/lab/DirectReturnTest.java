@@ -18,7 +18,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.Parameter;
@@ -27,6 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Direct server return in an {@link Office}: by MAC to the server on the switch, and through a tunnel to the one behind the router. */
 @LabTest
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @ParameterizedClass(name = "{0}")
 @EnumSource(names = {"TC", "NATIVE", "GENERIC"})
 class DirectReturnTest {
@@ -117,6 +121,7 @@ class DirectReturnTest {
     }
 
     @Test
+    @Order(2)
     void servers_see_the_client_by_tcp_and_udp() throws IOException {
         for (String vip : Office.VIP.both()) {
             for (int port : ports()) {
@@ -131,6 +136,7 @@ class DirectReturnTest {
     }
 
     @Test
+    @Order(4)
     void bulk_data_arrives_whole_also_where_the_tunnel_passes_a_link_of_1400_bytes() throws Exception {
         office.router.run("ip link set far mtu 1400");
         office.far.run(
@@ -155,6 +161,7 @@ class DirectReturnTest {
     }
 
     @Test
+    @Order(3)
     void checks_take_the_way_of_the_clients_and_name_a_server_that_lacks_the_VIP() {
         Await.until(
                 "the checks have results",
@@ -169,6 +176,7 @@ class DirectReturnTest {
     }
 
     @Test
+    @Order(1)
     void the_doctor_finds_a_server_that_answers_ARP_for_the_VIP() {
         assertThat(doctor()).noneMatch(line -> line.contains("answers ARP"));
         office.near.run("sysctl -qw net.ipv4.conf.all.arp_ignore=0");

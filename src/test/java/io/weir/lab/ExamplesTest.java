@@ -50,10 +50,14 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 
 /** Runs the examples of the Java API with a load balancer and two servers. */
 @LabTest
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ExamplesTest {
 
     private static Site site;
@@ -134,6 +138,7 @@ class ExamplesTest {
     }
 
     @Test
+    @Order(12)
     void a_load_balancer_is_started_and_says_how_it_is() {
         StartExample.print(lb);
         assertThat(lb.status().synchronised()).isTrue();
@@ -141,6 +146,7 @@ class ExamplesTest {
     }
 
     @Test
+    @Order(1)
     void proxies_routes_weights_and_interfaces_change_at_run_time() throws Exception {
         try (Conversation established = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
             String server = established.ask();
@@ -152,6 +158,7 @@ class ExamplesTest {
     }
 
     @Test
+    @Order(3)
     void hellos_of_sni_routes_are_counted_everywhere_until_their_proxy_goes() throws Exception {
         Listen listen =
                 new Listen(List.of("front"), 443, Optional.of(IpAddress.parse(Site.VIP_V4)), Set.of(Protocol.TCP));
@@ -182,6 +189,7 @@ class ExamplesTest {
     }
 
     @Test
+    @Order(6)
     void an_established_connection_keeps_its_server_while_a_route_for_its_client_comes_and_goes() throws Exception {
         SourceRoute.Source clients = new SourceRoute.Source.Prefix(Cidr.parse("192.0.2.0/24"));
         try (Conversation established = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
@@ -197,6 +205,7 @@ class ExamplesTest {
     }
 
     @Test
+    @Order(5)
     void connections_are_heard_listed_and_ended() throws Exception {
         List<Conversation> opened = new ArrayList<>();
         FlowEvent event = StatisticsExample.hear(lb, () -> opened.add(open())).orElseThrow();
@@ -209,6 +218,7 @@ class ExamplesTest {
     }
 
     @Test
+    @Order(2)
     void metrics_are_among_those_of_the_program() throws IOException {
         CollectorRegistry registry = new CollectorRegistry();
         Counter.build("orders_total", "Of the program.").register(registry).inc(5);
@@ -219,6 +229,7 @@ class ExamplesTest {
 
     /** Runs in its own process, because health checks run on virtual threads, which use the network namespace of their JVM. */
     @Test
+    @Order(4)
     void health_is_heard_declared_and_checked() {
         Host host = site.serverHost(1);
         Endpoint target = Endpoint.of("127.0.0.1", 8081);
@@ -251,6 +262,7 @@ class ExamplesTest {
     }
 
     @Test
+    @Order(8)
     void a_target_is_drained_before_it_is_replaced() {
         List<DrainReport> drains = DrainExample.replace(
                 lb, "web", first(), () -> assertThat(answers(10)).containsOnly("web2"));
@@ -259,6 +271,7 @@ class ExamplesTest {
     }
 
     @Test
+    @Order(9)
     void a_target_is_cut_off_by_hand() {
         assertThat(CircuitsExample.cut(
                         lb, first(), () -> assertThat(answers(10)).containsOnly("web2")))
@@ -267,12 +280,14 @@ class ExamplesTest {
     }
 
     @Test
+    @Order(11)
     void a_name_is_looked_up_now() {
         DnsExample.print(lb);
         assertThat(DnsExample.refresh(lb, "localhost").addresses()).contains(IpAddress.parse("127.0.0.1"));
     }
 
     @Test
+    @Order(10)
     void a_node_among_peers_tells_how_it_is_and_what_is_said_to_all_holds_here() {
         ClusterExample.print(lb);
         assertThat(lb.cluster().present()).containsExactly(new NodeId("lb-1"));
@@ -284,6 +299,7 @@ class ExamplesTest {
     }
 
     @Test
+    @Order(7)
     void addresses_are_values() {
         assertThat(AddressesExample.describe("10.1.2.3", "10.0.0.0/8", 80))
                 .isEqualTo("10.1.2.3:80 is IPv4 and in 10.0.0.0/8");

@@ -81,6 +81,7 @@ class LocalClientsTest {
     }
 
     @Test
+    @Order(5)
     void a_listener_without_an_address_serves_them_at_loopback_and_host_addresses() throws IOException {
         for (At address : List.of(LOOPBACK, Office.BALANCER)) {
             assertServed(address, 80, "far");
@@ -89,7 +90,7 @@ class LocalClientsTest {
     }
 
     @Test
-    @Order(Integer.MAX_VALUE)
+    @Order(6)
     void after_a_reload_they_reach_targets_on_this_host_and_a_listener_that_got_the_key() throws IOException {
         office.weir.reload(office.configuration(
                 everywhere(81, LOOPBACK.both(), FULL)
@@ -106,12 +107,14 @@ class LocalClientsTest {
     }
 
     @Test
+    @Order(2)
     void a_vip_serves_them_in_full_nat_and_in_nat() throws IOException {
         assertServed(Office.VIP, 87, "far");
         assertServed(Office.VIP, 88, "far");
     }
 
     @Test
+    @Order(3)
     void nat_without_hairpin_serves_them_at_the_hosts_address_and_refuses_them_at_loopback() throws IOException {
         assertServed(Office.BALANCER, 90, "far");
         for (String ip : LOOPBACK.both()) {
@@ -120,6 +123,7 @@ class LocalClientsTest {
     }
 
     @Test
+    @Order(1)
     void a_listener_without_the_key_or_with_a_vip_leaves_the_loopback_address_alone() {
         for (int port : List.of(85, 87)) {
             assertThatThrownBy(() -> Conversation.tcp(office.balancer, LOOPBACK.v4(), port))
@@ -129,6 +133,7 @@ class LocalClientsTest {
 
     /** A program that connects to localhost tries ::1 first, and must not wait there. */
     @Test
+    @Order(4)
     void a_loopback_client_that_is_denied_or_has_no_target_of_its_family_is_refused_at_once() {
         for (int port : List.of(86, 89)) {
             assertThatThrownBy(() -> Conversation.tcp(office.balancer, LOOPBACK.v6(), port))

@@ -19,12 +19,16 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** One node with a proxy for each key of a pool. Each proxy has a port of its own, also on the three servers. */
 @LabTest
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class PoolTest {
 
     private static final String PROXIES = """
@@ -95,6 +99,7 @@ class PoolTest {
     }
 
     @Test
+    @Order(3)
     void ten_connections_of_a_pool_are_five_and_five() {
         serve(8001, 1, 2);
         assertThat(Stream.generate(() -> ask(8001)).limit(10).collect(Collectors.joining(" ")))
@@ -102,6 +107,7 @@ class PoolTest {
     }
 
     @Test
+    @Order(4)
     void least_connections_sends_a_burst_where_connections_have_ended() {
         serve(8002, 1, 2);
         Map<String, List<Conversation>> first = burst(8002, 200);
@@ -116,6 +122,7 @@ class PoolTest {
 
     @ParameterizedTest
     @ValueSource(ints = {8003, 8004, 8005})
+    @Order(1)
     void without_any_check_a_dead_server_fails_no_new_connection(int port) {
         List<Backend> servers = serve(port, 1, 2, 3);
         assertThat(answers(port, 60)).containsOnly("web1", "web2", "web3");
@@ -131,6 +138,7 @@ class PoolTest {
     }
 
     @Test
+    @Order(9)
     void a_backup_takes_over_for_good_and_the_clients_of_the_failed_server_are_told() throws IOException {
         assertThat(reason("db", 2)).isEqualTo("backup, standing by");
         try (SocketChannel waiting =
@@ -159,6 +167,7 @@ class PoolTest {
     }
 
     @Test
+    @Order(6)
     void a_stored_client_keeps_its_server_on_all_ports_through_a_drain_and_a_restart_until_it_is_cleared() {
         List.of(8007, 8020, 8029).forEach(port -> serve(port, 1, 2));
         assertThat(ask(8007)).isEqualTo("web1");
@@ -181,6 +190,7 @@ class PoolTest {
     }
 
     @Test
+    @Order(5)
     void full_targets_get_no_new_connection_until_one_ends() throws IOException {
         serve(8009, 1, 2);
         List<Conversation> held = List.of(open(8009), open(8009), open(8009));
@@ -206,6 +216,7 @@ class PoolTest {
     }
 
     @Test
+    @Order(8)
     void a_list_of_a_hundred_thousand_prefixes_keeps_a_client_out_and_a_reload_reads_it_again() throws IOException {
         serve(8010, 1);
         InetAddress other = InetAddress.ofLiteral("192.0.2.11");
@@ -224,6 +235,7 @@ class PoolTest {
     }
 
     @Test
+    @Order(7)
     void a_port_alone_listens_on_all_addresses_of_the_host_and_a_whole_server_can_be_drained() {
         serve(8011, 1, 3);
         assertThat(Crowd.ask(40, () -> Conversation.tcp(site.client(), "192.0.2.1", 8011)))
@@ -240,6 +252,7 @@ class PoolTest {
     }
 
     @Test
+    @Order(2)
     void the_admin_api_adds_a_proxy_with_two_vips_resets_the_clients_of_a_removed_target_and_names_no_program_or_file()
             throws IOException {
         serve(8012, 1, 2);

@@ -20,7 +20,10 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.Parameter;
@@ -31,6 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** The PROXY header as nginx and HAProxy read it. Behind HAProxy stands a {@link Tenant}, which speaks first. */
 @LabTest
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @ParameterizedClass(name = "{0}, {1}, {2}")
 @CsvSource({"TC, full-nat, v2", "NATIVE, full-nat, v1", "GENERIC, nat, v2"})
 class ProxyProtocolTest {
@@ -154,6 +158,7 @@ class ProxyProtocolTest {
     }
 
     @Test
+    @Order(2)
     void servers_learn_both_ends_and_nothing_is_sent_twice() throws IOException {
         long timeouts = timeouts();
         for (String vip : Office.VIP.both()) {
@@ -168,6 +173,7 @@ class ProxyProtocolTest {
     }
 
     @Test
+    @Order(4)
     void health_checks_send_the_header_too() {
         Await.until(
                 "nginx has accepted a check",
@@ -196,6 +202,7 @@ class ProxyProtocolTest {
 
     @ParameterizedTest
     @EnumSource
+    @Order(1)
     void the_header_arrives_once_although_a_packet_is_lost(Loss loss) throws Exception {
         Host losing = loss.atServer ? office.near : office.client;
         losing.run("nft -f " + office.lab.write("loss.nft", loss.rules));
@@ -221,6 +228,7 @@ class ProxyProtocolTest {
 
     /** The server uses SYN cookies, and accepts nothing until its queue has overflowed and headers were dropped. */
     @Test
+    @Order(6)
     void a_burst_against_a_small_backlog_waits_and_succeeds() throws Exception {
         long overflows = SniSite.counted(office.near, "TcpExtListenOverflows");
         office.near.run("sysctl -qw net.ipv4.tcp_syncookies=2");
@@ -270,12 +278,14 @@ class ProxyProtocolTest {
     }
 
     @Test
+    @Order(3)
     void megabytes_pass_each_way() throws Exception {
         exchange(8);
     }
 
     @Test
     @Tag("slow")
+    @Order(5)
     void a_gigabyte_passes_each_way() throws Exception {
         exchange(1024);
         Proof.say("%s, :%s, :%s: 1,024 MB each way in both families, every byte compared", mode, translation, version);

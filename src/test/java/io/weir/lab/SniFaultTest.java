@@ -37,6 +37,7 @@ class SniFaultTest {
     }
 
     @Test
+    @Order(7)
     void a_client_that_says_nothing_hears_the_default_target() throws Exception {
         try (Visit v4 = sni.open(Site.VIP_V4);
                 Visit v6 = sni.open(Site.VIP_V6)) {
@@ -48,11 +49,13 @@ class SniFaultTest {
     }
 
     @Test
+    @Order(6)
     void a_lost_syn_to_the_target_is_sent_again() throws Exception {
         greetDespiteLossOf("tcp flags syn");
     }
 
     @Test
+    @Order(3)
     void lost_bytes_that_the_client_takes_for_delivered_are_sent_again() throws Exception {
         greetDespiteLossOf("meta length > 100");
     }
@@ -68,6 +71,7 @@ class SniFaultTest {
     }
 
     @Test
+    @Order(5)
     void a_target_that_still_has_the_ports_earlier_connection_is_told_that_it_is_over() throws Exception {
         try (Visit visit = Visit.open(sni.client, 20_000, Site.VIP_V4, SniSite.PORT)) {
             visit.greet(HELLO);
@@ -81,6 +85,7 @@ class SniFaultTest {
     }
 
     @Test
+    @Order(4)
     void either_end_may_know_neither_scaled_windows_nor_sack() throws Exception {
         for (Host end : List.of(sni.client, sni.server)) {
             end.run("sysctl -qw net.ipv4.tcp_window_scaling=0 net.ipv4.tcp_sack=0");
@@ -94,6 +99,7 @@ class SniFaultTest {
     }
 
     @Test
+    @Order(2)
     void clients_are_not_offered_sack_once_a_target_answers_by_syn_cookies() throws Exception {
         sni.server.run("sysctl -qw net.ipv4.tcp_syncookies=2");
         try {
@@ -111,6 +117,7 @@ class SniFaultTest {
     }
 
     @Test
+    @Order(8)
     void a_target_that_takes_only_small_segments_gets_no_others() throws Exception {
         sni.server.run("ip -6 route change default via fd80:1::1 advmss 1300");
         try {
@@ -131,6 +138,7 @@ class SniFaultTest {
     }
 
     @Test
+    @Order(1)
     void a_syn_flood_leaves_connections_and_waiting_hellos_alone() throws Exception {
         sni.site.balancer().route("10.64.0.0/10", Site.CLIENT_V4);
         try (Visit established = sni.open(Site.VIP_V4)) {
@@ -160,7 +168,7 @@ class SniFaultTest {
     }
 
     @Test
-    @Order(Integer.MAX_VALUE)
+    @Order(9)
     void a_new_process_with_another_table_keeps_the_connections_and_detach_leaves_nothing() throws Exception {
         try (Visit established = sni.open(Site.VIP_V6)) {
             established.greet(HELLO);

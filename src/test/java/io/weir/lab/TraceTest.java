@@ -14,12 +14,16 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code weir trace} beside a node that forwards and denies. */
 @LabTest
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class TraceTest {
 
     private static final String STRANGER = "192.0.2.11";
@@ -57,6 +61,7 @@ class TraceTest {
     }
 
     @Test
+    @Order(4)
     void a_trace_of_a_target_leaves_out_the_others() throws IOException {
         Program trace = trace("--client", "192.0.2.13", "--target", "10.80.2.2", "-n", "6");
         for (int round = 0; round < 4; round++) {
@@ -70,6 +75,7 @@ class TraceTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"tc", "generic", "native"})
+    @Order(1)
     void trace_shows_both_sides_of_each_packet_and_wireshark_reads_them(String mode) throws IOException {
         weir.write(configuration(mode));
         console.post("reload", "");
@@ -99,6 +105,7 @@ class TraceTest {
     }
 
     @Test
+    @Order(2)
     void one_trace_runs_at_a_time_is_bounded_and_ends_when_its_reader_dies() {
         Program first = trace("--client", STRANGER);
         Path kept = site.lab().write("kept.pcapng", "earlier frames");
@@ -125,6 +132,7 @@ class TraceTest {
     }
 
     @Test
+    @Order(3)
     void a_trace_of_what_is_not_there_is_refused_or_ends() {
         assertThat(weir.start(List.of(), "trace", "--target", "10.9.9.9")
                         .end()
@@ -141,6 +149,7 @@ class TraceTest {
     }
 
     @Test
+    @Order(5)
     void a_trace_can_be_piped_into_wireshark() throws IOException {
         awaitNoTrace();
         Program piped = site.balancer()
