@@ -174,6 +174,8 @@
             -XX:Tier4InvocationThreshold=200000 -XX:Tier4MinInvocationThreshold=20000 -XX:Tier4CompileThreshold=300000
             -XX:Tier4BackEdgeThreshold=600000
           </argLine>
+          <!-- The tests start the program several hundred times. Benchmarks start it as users do. -->
+          <systemPropertyVariables><weir.fixedArchive>true</weir.fixedArchive></systemPropertyVariables>
           <excludedGroups>${weir.excluded}</excludedGroups>
           <trimStackTrace>true</trimStackTrace>
           <useFile>true</useFile>

@@ -21,8 +21,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -36,11 +36,11 @@ class AccessLogTest {
     private static final Settings.Timeouts SHORT = new Settings.Timeouts(
             Duration.ofSeconds(300), Duration.ofSeconds(1), Duration.ofSeconds(30), Duration.ofSeconds(1));
 
-    private Site site;
-    private Path log;
+    private static Site site;
+    private static Path log;
 
-    @BeforeEach
-    void run() {
+    @BeforeAll
+    static void run() {
         site = Site.twoArm(1, Frames.WHOLE);
         log = site.lab().file("logs").resolve("access.log");
         Nginx.serve(site.serverHost(1));
@@ -55,7 +55,7 @@ class AccessLogTest {
                         web.settings()));
     }
 
-    private Settings settings() {
+    private static Settings settings() {
         Settings plain = Settings.DEFAULT.withTimeouts(SHORT);
         ControlPlane control = plain.control();
         return plain.withControl(new ControlPlane(
@@ -77,8 +77,8 @@ class AccessLogTest {
         return Site.proxy(name, Site.listen(Optional.of(vip), Nginx.PORT), new Group(List.of(Target.of(target))));
     }
 
-    @AfterEach
-    void close() {
+    @AfterAll
+    static void close() {
         site.close();
     }
 

@@ -32,6 +32,10 @@ public final class BuiltProgram {
         Path classes = target.resolve("weir.jsa");
         if (Files.isReadable(classes)) {
             words.addAll(List.of("-XX:SharedArchiveFile=" + classes, "-Xlog:aot=off", "-Xlog:cds=off"));
+            if (Boolean.getBoolean("weir.fixedArchive")) {
+                // By default the JVM maps the archive to a random address and rewrites its pointers at each start.
+                words.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:ArchiveRelocationMode=0"));
+            }
         }
         words.add("io.weir.Main");
         words.addAll(List.of(arguments));
