@@ -28,12 +28,12 @@ class WhyItMovedTest {
             (clients) Master received advert from 192.0.2.251 with higher priority 254, ours 253 | PRIORITY
             (clients) Entering MASTER STATE                                               | UNKNOWN
             """)
-    void keepalived_says_why_a_vip_moves(String said, MoveCause cause) {
+    void the_cause_of_a_vip_move_is_read_from_the_keepalived_log(String said, MoveCause cause) {
         assertThat(MoveCause.of(List.of("lb-1 keepalived: " + said))).isEqualTo(cause);
     }
 
     @Test
-    void what_came_of_a_failed_script_is_not_taken_for_the_cause() {
+    void the_effects_of_a_failed_script_are_not_mistaken_for_the_cause() {
         assertThat(MoveCause.of(List.of(
                         "lb-1 keepalived: VRRP_Script(weir_ready) failed (exited with status 1)",
                         "lb-1 keepalived: (clients) Entering FAULT STATE",
@@ -43,7 +43,7 @@ class WhyItMovedTest {
     }
 
     @Test
-    void a_line_of_keepalived_has_a_time_and_words() {
+    void a_keepalived_log_line_is_parsed_into_time_and_message() {
         Instant time = LocalDateTime.of(2026, 11, 6, 9, 15, 32)
                 .atZone(ZoneId.systemDefault())
                 .toInstant();
@@ -54,7 +54,7 @@ class WhyItMovedTest {
     }
 
     @Test
-    void the_time_between_two_adverts_is_told_of_each_sender_on_each_interface() {
+    void advert_gaps_are_measured_per_sender_and_interface() {
         AdvertGaps gaps = new AdvertGaps();
 
         assertThat(gaps.take("tcpdump: data link type LINUX_SLL2")).isEmpty();
@@ -67,7 +67,7 @@ class WhyItMovedTest {
     }
 
     @Test
-    void a_node_that_had_no_vip_meanwhile_is_not_late() {
+    void a_period_as_backup_does_not_count_as_an_advert_gap() {
         AdvertGaps gaps = new AdvertGaps();
 
         gaps.take(advert(0, "eth0", "Out", 251));
@@ -77,7 +77,7 @@ class WhyItMovedTest {
     }
 
     @Test
-    void a_machine_stood_while_none_of_its_processors_ran() {
+    void a_delay_on_all_processors_counts_as_a_machine_stall() {
         Lateness lateness = new Lateness(2);
         lateness.add(0, late(0, 100));
         lateness.add(1, late(70, 150));
@@ -88,7 +88,7 @@ class WhyItMovedTest {
     }
 
     @Test
-    void a_machine_with_one_busy_processor_did_not_stand() {
+    void a_delay_on_one_processor_is_not_a_machine_stall() {
         Lateness lateness = new Lateness(2);
         lateness.add(1, late(0, 100));
 

@@ -84,7 +84,7 @@ class AccessLogTest {
 
     @ParameterizedTest
     @CsvSource({Site.VIP_V4 + ", files, web, 20", Site.VIP_V6 + ", files6, web6, 40"})
-    void a_download_and_a_talk_in_datagrams_are_each_a_line_with_their_bytes(
+    void a_tcp_download_and_a_udp_exchange_are_each_logged_with_their_byte_counts(
             String vip, String files, String web, int header) throws Exception {
         Nginx.Asset asset = Nginx.asset(site.lab(), "asset", 1);
         String host = vip.contains(":") ? "[" + vip + "]" : vip;

@@ -43,7 +43,7 @@ class BadInputTest {
     }
 
     @Test
-    void without_privilege_it_says_which_one_is_missing() {
+    void run_without_privileges_names_the_missing_capability() {
         Path config = write(site.desired(Settings.DEFAULT.withPinPath(weir.pins()), 100));
         Program.End end = weir.start(
                         List.of("setpriv", "--inh-caps=-all", "--bounding-set=-all"), "run", "-c", config.toString())
@@ -54,7 +54,7 @@ class BadInputTest {
     }
 
     @Test
-    void a_missing_interface_is_named() {
+    void run_names_a_missing_interface() {
         Proxy proxy = site.desired(Settings.DEFAULT, 100).proxies().getFirst();
         Listen listen = new Listen(
                 List.of("eth77"),
@@ -69,7 +69,7 @@ class BadInputTest {
 
     @ParameterizedTest
     @EnumSource(names = {"NATIVE", "GENERIC", "AUTO"})
-    void another_xdp_program_is_named_and_left_alone(XdpMode mode) throws IOException {
+    void run_reports_a_foreign_xdp_program_and_does_not_replace_it(XdpMode mode) throws IOException {
         Path program = site.lab().file("other.o");
         Files.write(program, Clang.object("""
                 #include <linux/bpf.h>
@@ -107,7 +107,7 @@ class BadInputTest {
     }
 
     @Test
-    void foreign_pins_are_named_and_left_alone() throws IOException {
+    void run_reports_foreign_pins_and_does_not_remove_them() throws IOException {
         Files.createDirectories(weir.pins());
         Path foreign = weir.pins().resolve("somebodys");
         Run.command(
@@ -136,7 +136,7 @@ class BadInputTest {
     }
 
     @Test
-    void a_port_that_is_used_twice_is_refused_with_both_places() {
+    void a_duplicate_listener_is_refused_and_both_locations_are_reported() {
         Proxy proxy = site.desired(Settings.DEFAULT, 100).proxies().getFirst();
         Desired desired = new Desired(
                 List.of(proxy, Site.proxy("again", proxy.listen(), proxy.defaultGroup())),
@@ -147,7 +147,7 @@ class BadInputTest {
     }
 
     @Test
-    void a_second_node_on_the_same_pins_is_refused_and_the_first_goes_on() {
+    void a_second_node_on_the_same_pin_path_is_refused_and_the_first_keeps_running() {
         weir.run(site.desired(Settings.DEFAULT, 100));
 
         refused(

@@ -40,7 +40,7 @@ class BfdTest {
     }
 
     @Test
-    void neighbours_with_the_same_link_local_address_have_their_own_state() {
+    void neighbours_with_the_same_link_local_address_have_separate_BFD_states() {
         lab.link(node, "eth0", router, "eth0");
         lab.link(node, "eth1", router, "eth1");
         for (Host host : List.of(node, router)) {

@@ -30,7 +30,7 @@ class BgpTest {
     private static final Duration WATCH = Duration.ofMillis(500);
 
     @Test
-    void routes_follow_standby_and_health_and_outlive_the_process() throws Exception {
+    void bgp_routes_follow_standby_and_health_and_remain_after_the_process_ends() throws Exception {
         try (RoutedCluster cluster = started("dsr", 2, ONE, TWO);
                 CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
             assertThat(cluster.weir(ONE, "status"))
@@ -82,7 +82,7 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void a_node_that_joins_while_another_dies_takes_no_packet_before_it_has_the_dead_ones_connections()
+    void a_joining_node_gets_no_traffic_until_it_has_the_connections_of_a_peer_that_just_died()
             throws Exception {
         try (RoutedCluster cluster = started("dsr", 3, ONE, TWO);
                 CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
@@ -122,7 +122,7 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void in_full_NAT_connections_follow_the_router_and_end_only_with_the_node_whose_address_they_have()
+    void full_NAT_connections_survive_route_changes_unless_the_node_with_their_source_address_dies()
             throws Exception {
         try (RoutedCluster cluster = started("full-nat", 3, ONE, TWO);
                 CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
@@ -155,7 +155,7 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void a_node_stays_while_its_peer_lacks_the_target_of_its_connections() throws Exception {
+    void a_node_stays_in_service_while_its_peer_lacks_the_target_of_its_connections() throws Exception {
         try (RoutedCluster cluster = started("dsr", 2, ONE);
                 CheckingClient client = CheckingClient.start(cluster.rack())) {
             client.hold(CONNECTIONS);

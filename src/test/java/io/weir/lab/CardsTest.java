@@ -22,7 +22,7 @@ class CardsTest {
 
     @Test
     @EnabledIfSystemProperty(named = "os.arch", matches = "amd64", disabledReason = "the guest runs x86-64 programs")
-    void what_comes_by_one_driver_and_leaves_by_another_arrives_whole() {
+    void traffic_forwarded_between_different_NIC_drivers_arrives_intact() {
         String table = Run.command(("bash " + LAB).split(" "));
         assertThat(table).contains("4 rows right, 0 refused with a reason, 0 WRONG");
         Proof.say("real cards: %s", table);

@@ -52,13 +52,13 @@ class ChangeStormTest {
     private static final int CLIENT_PORTS = 2_000;
 
     @Test
-    void no_connection_ever_finds_a_wrong_target_in_20_seconds_of_changes() throws Exception {
+    void no_connection_reaches_a_wrong_target_during_20_seconds_of_random_changes() throws Exception {
         storm(Duration.ofSeconds(20));
     }
 
     @Test
     @Tag("slow")
-    void no_connection_ever_finds_a_wrong_target_in_ten_minutes_of_changes() throws Exception {
+    void no_connection_reaches_a_wrong_target_during_ten_minutes_of_random_changes() throws Exception {
         storm(Duration.ofMinutes(10));
     }
 

@@ -51,7 +51,7 @@ class CircuitTest {
 
     @ParameterizedTest
     @EnumSource
-    void a_server_that_fails_is_cut_off(Failure failure) throws Exception {
+    void the_circuit_of_a_failing_server_opens(Failure failure) throws Exception {
         try (ControlSite control = ControlSite.start(2, breaker(600_000), ":syn-timeout-sec 1")) {
             Console console = control.console();
             failure.begin(control.site());
@@ -67,7 +67,7 @@ class CircuitTest {
     }
 
     @Test
-    void a_server_that_is_mended_is_tried_by_a_trickle_and_comes_back() throws Exception {
+    void the_circuit_closes_after_trial_connections_to_a_recovered_server_succeed() throws Exception {
         try (ControlSite control = ControlSite.start(2, breaker(1000), ":recovery-step-sec 0")) {
             AutoCloseable mending = Failure.RESETS.begin(control.site());
             control.askUntilWeightsAre(100, 0);

@@ -185,7 +185,7 @@ class ClusterLabTest {
 
     @Test
     @Order(2)
-    void a_drain_of_one_is_a_drain_of_the_other_and_ends_as_it_does() {
+    void a_drain_started_on_one_node_starts_and_ends_on_both() {
         String target = SERVER + ":8080";
         drain(1, target);
         Await.until("the other drains too", () -> drained(2, target));
@@ -207,7 +207,7 @@ class ClusterLabTest {
 
     @Test
     @Order(3)
-    void parted_nodes_both_serve_and_agree_again_within_two_exchanges_when_they_meet() throws Exception {
+    void partitioned_nodes_both_serve_and_agree_within_two_exchanges_after_reconnecting() throws Exception {
         String target = SERVER + ":8080";
         node(1).run("nft '" + SILENCE + "'");
         for (int number : List.of(1, 2)) {
@@ -260,7 +260,7 @@ class ClusterLabTest {
     @Test
     @Order(4)
     @Tag("slow")
-    void what_is_held_of_a_node_that_comes_back_and_shares_no_connections_is_forgotten() throws Exception {
+    void replicated_connections_are_dropped_if_their_node_restarts_without_connection_sync() throws Exception {
         String keeping = config(1).replace(":on-stop :detach", ":on-stop :keep");
         assertThat(new Weir(node(1), "lb-1").reload(keeping).status()).isZero();
         try (Conversation conversation = Conversation.tcp(client, VIP, 80)) {
@@ -286,7 +286,7 @@ class ClusterLabTest {
 
     @Test
     @Order(5)
-    void a_connection_of_one_is_held_ready_by_the_other_which_takes_it_over_when_its_host_dies() throws Exception {
+    void a_replicated_connection_is_taken_over_by_the_peer_when_its_host_dies() throws Exception {
         try (Conversation conversation = Conversation.tcp(client, VIP, 80)) {
             assertThat(conversation.ask()).isEqualTo("web1");
             Await.until("the other holds it ready", () -> shadows(2) == 1);
@@ -319,7 +319,7 @@ class ClusterLabTest {
     @Test
     @Order(6)
     @Tag("slow")
-    void connections_of_a_host_that_dies_while_its_peers_process_is_dead_go_on_by_that_one() throws Exception {
+    void connections_fail_over_to_a_peer_whose_own_process_is_dead() throws Exception {
         node(1).run("ip link set eth0 up");
         startAgain(1);
         try (Conversation talking = Conversation.tcp(client, VIP, 80);
@@ -346,7 +346,7 @@ class ClusterLabTest {
 
     @Test
     @Order(7)
-    void a_thousand_connections_by_server_name_outlive_their_process_and_then_their_host() throws Exception {
+    void a_thousand_sni_connections_survive_the_death_of_their_process_and_then_of_their_host() throws Exception {
         for (int number : List.of(1, 2)) {
             if (!running.get(number - 1).isAlive()) {
                 node(number).run("ip link set eth0 up");

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class DamagedFileLabTest {
 
     @Test
-    void verbs_warn_and_reach_the_node_that_was_started_with_the_file() {
+    void commands_warn_about_a_damaged_config_file_and_still_reach_the_running_node() {
         try (Lab lab = new Lab()) {
             Host lb = lab.host("lb");
             lab.link(lb, "eth0", lab.host("client"), "eth0");

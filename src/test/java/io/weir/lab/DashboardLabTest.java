@@ -35,7 +35,7 @@ class DashboardLabTest {
     }
 
     @Test
-    void a_node_under_traffic_shows_its_rates_a_drain_that_waits_for_a_connection_and_a_server_that_dies()
+    void the_dashboard_shows_live_rates_a_pending_drain_and_a_failed_server()
             throws IOException {
         try (ControlSite control = ControlSite.start(2, "", HEALTH);
                 Browser browser = Browser.open(new On(control.site().balancer()));

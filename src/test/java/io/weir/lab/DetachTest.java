@@ -70,7 +70,7 @@ class DetachTest {
     }
 
     @Test
-    void detach_is_refused_for_the_vips_of_vrrp_while_weir_runs_and_after_until_they_are_gone() throws Exception {
+    void detach_is_refused_while_the_host_has_vrrp_vips_whether_or_not_weir_runs() throws Exception {
         try (Site site = Site.twoArm(1, Frames.OFFLOADED)) {
             Weir weir = new Weir(site.balancer(), "weir");
             Path fifo = site.balancer().lab().file("vrrp");

@@ -136,7 +136,7 @@ class DiagnosisTest {
 
     @Test
     @Order(1)
-    void what_fails_or_ends_while_no_node_runs_is_logged_with_its_proxy_after_the_start() throws IOException {
+    void connections_that_fail_or_end_while_the_node_is_down_are_logged_after_the_restart() throws IOException {
         node.kill();
         fail(Site.CLIENT_V4, 95);
         Conversation datagrams = site.lab().closes(Conversation.udp(site.client(), Site.VIP_V4, 97));
@@ -163,7 +163,7 @@ class DiagnosisTest {
 
     @Test
     @Order(6)
-    void explain_is_about_the_next_connection_once_that_of_a_port_is_over() throws IOException {
+    void explain_predicts_the_next_connection_if_the_previous_one_on_the_port_has_closed() throws IOException {
         for (int round = 0; round < 4; round++) {
             JsonNode answer = explain(Site.CLIENT_V4 + ":25000", "86");
             assertThat(answer.path("state").asText("none")).isEqualTo(round == 0 ? "none" : "closed");
@@ -182,7 +182,7 @@ class DiagnosisTest {
 
     @Test
     @Order(4)
-    void explain_knows_a_port_that_is_in_use_at_the_target_by_another_listener() throws IOException {
+    void explain_detects_a_client_port_that_another_listener_already_uses_at_the_target() throws IOException {
         for (int port = 26_000; port < 26_008; port++) {
             site.lab().closes(from(port, 91)).ask();
 
@@ -195,7 +195,7 @@ class DiagnosisTest {
 
     @Test
     @Order(10)
-    void a_closed_connection_is_not_open_although_its_record_is_still_there() throws IOException {
+    void a_closed_connection_is_not_counted_as_open_while_its_record_remains() throws IOException {
         site.lab().closes(Conversation.tcp(site.client(), Site.VIP_V4, 98)).ask();
         try (Conversation brief = Conversation.tcp(site.client(), Site.VIP_V4, 98)) {
             brief.ask();
@@ -214,7 +214,7 @@ class DiagnosisTest {
 
     @Test
     @Order(9)
-    void a_flood_is_counted_whole_and_logged_at_a_bounded_rate() {
+    void a_flood_is_counted_completely_but_logged_at_a_bounded_rate() {
         int clients = 3000;
         long began = System.nanoTime();
         flood(clients);
@@ -236,7 +236,7 @@ class DiagnosisTest {
 
     @Test
     @Order(3)
-    void explain_names_the_target_that_each_connection_then_gets() throws IOException {
+    void explain_predicts_the_target_of_each_new_connection() throws IOException {
         Set<String> servers = new HashSet<>();
         for (int port = 20_000; port < 20_024; port++) {
             String target =
@@ -257,7 +257,7 @@ class DiagnosisTest {
 
     @Test
     @Order(2)
-    void explain_takes_no_turn_and_makes_no_record() throws IOException {
+    void explain_does_not_advance_round_robin_or_create_a_flow() throws IOException {
         for (int round = 0; round < 3; round++) {
             long before =
                     console.get("connections/count?proxy=turns").path("count").asLong();
@@ -281,7 +281,7 @@ class DiagnosisTest {
 
     @Test
     @Order(7)
-    void explain_gives_shares_routes_and_the_step_that_refuses() {
+    void explain_reports_traffic_shares_routes_and_the_rule_that_refuses() {
         assertThat(explain(Site.CLIENT_V4, "80").path("shares").toString())
                 .isEqualTo(
                         "[{\"target\":\"10.80.1.2:80\",\"percent\":75.0},{\"target\":\"10.80.2.2:80\",\"percent\":25.0}]");
@@ -309,7 +309,7 @@ class DiagnosisTest {
 
     @Test
     @Order(5)
-    void explain_is_told_of_datagrams_and_of_names_by_its_options() throws IOException {
+    void explain_accepts_the_udp_and_sni_options() throws IOException {
         Conversation datagrams = site.lab().closes(Conversation.udp(site.client(), Site.VIP_V4, 91));
         datagrams.ask();
         String client = Site.CLIENT_V4 + ":" + datagrams.local().getPort();
@@ -324,7 +324,7 @@ class DiagnosisTest {
 
     @Test
     @Order(11)
-    void a_backup_says_where_the_traffic_is() throws IOException {
+    void commands_on_a_vrrp_backup_point_out_that_the_traffic_is_on_the_other_node() throws IOException {
         Files.writeString(site.lab().file("vrrp"), "INSTANCE \"clients\" BACKUP 100\n", StandardOpenOption.WRITE);
         Await.until(
                 "it is the backup",

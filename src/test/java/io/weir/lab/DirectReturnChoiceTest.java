@@ -60,7 +60,7 @@ class DirectReturnChoiceTest {
     }
 
     @Test
-    void least_connections_and_a_drain_count_what_the_clients_hold_open() throws IOException {
+    void least_connections_and_drains_count_the_connections_that_clients_keep_open() throws IOException {
         office.run(PROXIES, ":admin-api {:enabled true} :load-balancing {:algorithm :least-connections }");
         List<Conversation> held = open(office.far, IN_RANGE, 20);
         assertThat(servers(open(office.client, IN_RANGE, 15))).containsOnly("near");

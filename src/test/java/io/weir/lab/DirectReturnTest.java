@@ -122,7 +122,7 @@ class DirectReturnTest {
 
     @Test
     @Order(2)
-    void servers_see_the_client_by_tcp_and_udp() throws IOException {
+    void servers_see_the_client_address_over_tcp_and_udp() throws IOException {
         for (String vip : Office.VIP.both()) {
             for (int port : ports()) {
                 for (Conversation open : List.of(
@@ -137,7 +137,7 @@ class DirectReturnTest {
 
     @Test
     @Order(4)
-    void bulk_data_arrives_whole_also_where_the_tunnel_passes_a_link_of_1400_bytes() throws Exception {
+    void bulk_data_arrives_intact_through_a_tunnel_with_an_mtu_of_1400() throws Exception {
         office.router.run("ip link set far mtu 1400");
         office.far.run(
                 "ip route change default via 10.80.1.1 mtu 1400 advmss 1460; ip -6 route change default via fd80:1::1 mtu 1400 advmss 1440");
@@ -162,7 +162,7 @@ class DirectReturnTest {
 
     @Test
     @Order(3)
-    void checks_take_the_way_of_the_clients_and_name_a_server_that_lacks_the_VIP() {
+    void health_checks_use_the_client_path_and_report_a_server_that_lacks_the_VIP() {
         Await.until(
                 "the checks have results",
                 () -> health().values().stream().noneMatch(health -> health.startsWith("unknown")));

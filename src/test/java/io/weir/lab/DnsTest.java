@@ -34,7 +34,7 @@ class DnsTest {
             """ + MANY;
 
     @Test
-    void names_are_found_by_search_list_alias_hosts_file_and_tcp() {
+    void names_resolve_through_the_search_list_an_alias_the_hosts_file_and_tcp() {
         try (Lab lab = new Lab()) {
             Host node = lab.host("node");
             Dnsmasq.serve(node, RECORDS);
@@ -52,7 +52,7 @@ class DnsTest {
     }
 
     @Test
-    void a_name_follows_its_records_and_keeps_the_last_ones_through_every_failure() throws Exception {
+    void a_name_follows_dns_changes_and_keeps_its_last_addresses_when_lookups_fail() throws Exception {
         try (Lab lab = new Lab()) {
             Host node = lab.host("node");
             Program server = Dnsmasq.serve(node, RECORDS);

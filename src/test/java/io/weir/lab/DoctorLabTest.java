@@ -18,7 +18,7 @@ class DoctorLabTest {
     private static final String OTHER_KEY = "02".repeat(32);
 
     @Test
-    void it_leaves_no_trace_in_a_sound_node_and_finds_what_is_then_done_wrong() {
+    void doctor_changes_nothing_on_a_healthy_node_and_finds_injected_faults() {
         try (Lab lab = new Lab()) {
             Host lb = lab.host("lb");
             Host web = lab.host("web");

@@ -17,7 +17,7 @@ class DrainTest {
     private static final int MANY = 24;
 
     @Test
-    void a_drain_is_over_when_the_last_connection_ends_and_not_before() throws Exception {
+    void a_drain_completes_only_when_the_last_connection_ends() throws Exception {
         try (ControlSite control = ControlSite.start(2, "", ":drain-check-interval-ms 100")) {
             Console console = control.console();
             Endpoint target = control.site().serverV4(2);
@@ -49,7 +49,7 @@ class DrainTest {
     }
 
     @Test
-    void a_reload_with_other_weights_leaves_a_drain_going_on_with_its_connections() throws Exception {
+    void a_drain_and_its_connections_survive_a_reload_that_changes_weights() throws Exception {
         String settings = ":drain-check-interval-ms 100";
         try (ControlSite control = ControlSite.start(2, "", settings)) {
             Console console = control.console();
@@ -90,7 +90,7 @@ class DrainTest {
     }
 
     @Test
-    void the_verb_waits_for_the_last_connection_and_no_longer_than_its_timeout() throws Exception {
+    void drain_with_wait_returns_after_the_last_connection_or_the_timeout() throws Exception {
         try (ControlSite control = ControlSite.start(2, "", ":drain-check-interval-ms 100")) {
             String target = control.site().serverV4(2).toString();
             Conversation kept = control.open();
@@ -124,7 +124,7 @@ class DrainTest {
     }
 
     @Test
-    void the_only_target_drained_takes_no_new_connection_and_says_why() throws Exception {
+    void draining_the_only_target_stops_new_connections_and_reports_the_reason() throws Exception {
         try (ControlSite control = ControlSite.start(1, "", "")) {
             Console console = control.console();
             try (Conversation established = control.open()) {

@@ -28,7 +28,7 @@ class EqualPathsTest {
     private static final Duration WATCH = Duration.ofSeconds(1);
 
     @Test
-    void any_node_takes_any_packet_of_a_connection() throws Exception {
+    void with_ecmp_any_node_can_forward_any_packet_of_a_connection() throws Exception {
         Leftovers.ofTheDead(PREFIX);
         Path files = Files.createTempDirectory(Leftovers.ownName(PREFIX) + "-");
         try (Rack rack = new Rack(PREFIX, 2);

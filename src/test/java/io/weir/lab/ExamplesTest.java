@@ -139,7 +139,7 @@ class ExamplesTest {
 
     @Test
     @Order(12)
-    void a_load_balancer_is_started_and_says_how_it_is() {
+    void a_started_load_balancer_reports_its_status() {
         StartExample.print(lb);
         assertThat(lb.status().synchronised()).isTrue();
         Await.until("both servers have answered", () -> answers(20).containsAll(List.of("web1", "web2")));
@@ -159,7 +159,7 @@ class ExamplesTest {
 
     @Test
     @Order(3)
-    void hellos_of_sni_routes_are_counted_everywhere_until_their_proxy_goes() throws Exception {
+    void sni_hellos_appear_in_metrics_and_status_until_their_proxy_is_removed() throws Exception {
         Listen listen =
                 new Listen(List.of("front"), 443, Optional.of(IpAddress.parse(Site.VIP_V4)), Set.of(Protocol.TCP));
         Group group = new Group(List.of(Target.of(first())));
@@ -190,7 +190,7 @@ class ExamplesTest {
 
     @Test
     @Order(6)
-    void an_established_connection_keeps_its_server_while_a_route_for_its_client_comes_and_goes() throws Exception {
+    void an_established_connection_keeps_its_server_when_a_source_route_is_added_and_removed() throws Exception {
         SourceRoute.Source clients = new SourceRoute.Source.Prefix(Cidr.parse("192.0.2.0/24"));
         try (Conversation established = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
             String own = established.ask();
@@ -206,7 +206,7 @@ class ExamplesTest {
 
     @Test
     @Order(5)
-    void connections_are_heard_listed_and_ended() throws Exception {
+    void connections_can_be_observed_listed_and_ended() throws Exception {
         List<Conversation> opened = new ArrayList<>();
         FlowEvent event = StatisticsExample.hear(lb, () -> opened.add(open())).orElseThrow();
         assertThat(event).isInstanceOf(FlowEvent.Opened.class);
@@ -219,7 +219,7 @@ class ExamplesTest {
 
     @Test
     @Order(2)
-    void metrics_are_among_those_of_the_program() throws IOException {
+    void weir_metrics_can_be_added_to_the_registry_of_the_host_application() throws IOException {
         CollectorRegistry registry = new CollectorRegistry();
         Counter.build("orders_total", "Of the program.").register(registry).inc(5);
         String text = MetricsExample.scrape(lb, registry);
@@ -230,7 +230,7 @@ class ExamplesTest {
     /** Runs in its own process, because health checks run on virtual threads, which use the network namespace of their JVM. */
     @Test
     @Order(4)
-    void health_is_heard_declared_and_checked() {
+    void target_health_can_be_observed_forced_and_checked() {
         Host host = site.serverHost(1);
         Endpoint target = Endpoint.of("127.0.0.1", 8081);
         Path file = site.lab().write("health.edn", """
@@ -272,7 +272,7 @@ class ExamplesTest {
 
     @Test
     @Order(9)
-    void a_target_is_cut_off_by_hand() {
+    void a_circuit_can_be_opened_manually() {
         assertThat(CircuitsExample.cut(
                         lb, first(), () -> assertThat(answers(10)).containsOnly("web2")))
                 .hasSize(1);
@@ -281,14 +281,14 @@ class ExamplesTest {
 
     @Test
     @Order(11)
-    void a_name_is_looked_up_now() {
+    void a_host_name_can_be_resolved_on_demand() {
         DnsExample.print(lb);
         assertThat(DnsExample.refresh(lb, "localhost").addresses()).contains(IpAddress.parse("127.0.0.1"));
     }
 
     @Test
     @Order(10)
-    void a_node_among_peers_tells_how_it_is_and_what_is_said_to_all_holds_here() {
+    void a_cluster_node_reports_its_status_and_applies_broadcast_health_locally() {
         ClusterExample.print(lb);
         assertThat(lb.cluster().present()).containsExactly(new NodeId("lb-1"));
         assertThat(ClusterExample.synchronise(lb).isComplete()).isTrue();
@@ -300,7 +300,7 @@ class ExamplesTest {
 
     @Test
     @Order(7)
-    void addresses_are_values() {
+    void addresses_and_prefixes_can_be_parsed_and_matched() {
         assertThat(AddressesExample.describe("10.1.2.3", "10.0.0.0/8", 80))
                 .isEqualTo("10.1.2.3:80 is IPv4 and in 10.0.0.0/8");
         assertThat(AddressesExample.describe("2001:db8::1", "2001:db9::/32", 443))

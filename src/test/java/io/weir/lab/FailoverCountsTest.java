@@ -69,7 +69,7 @@ class FailoverCountsTest {
     }
 
     @Test
-    void idle_connections_move_with_the_vip_between_living_nodes() throws IOException {
+    void idle_connections_move_with_the_vip_between_running_nodes() throws IOException {
         startPair();
         List<Conversation> idle = List.of(connect(), connect());
         awaitOpen(first, 2);

@@ -24,7 +24,7 @@ class FaultTest {
 
     @ParameterizedTest
     @EnumSource(names = {"TC", "NATIVE"})
-    void an_interface_that_vanishes_under_traffic_and_returns_works_again(XdpMode mode) throws Exception {
+    void forwarding_resumes_when_a_deleted_interface_is_recreated(XdpMode mode) throws Exception {
         try (Site site = Site.twoArm(1, mode == XdpMode.NATIVE ? Frames.WHOLE : Frames.OFFLOADED)) {
             Weir weir = new Weir(site.balancer(), "weir");
             Program node = weir.run(site.desired(Settings.DEFAULT.withXdpMode(mode), 100));
@@ -70,7 +70,7 @@ class FaultTest {
     }
 
     @Test
-    void with_the_node_killed_connections_that_end_expire() throws Exception {
+    void closed_connections_expire_while_the_node_process_is_dead() throws Exception {
         Settings.Timeouts soon = new Settings.Timeouts(
                 Duration.ofSeconds(300), Duration.ofSeconds(60), Duration.ofSeconds(30), Duration.ofSeconds(1));
         try (Site site = Site.twoArm(1, Frames.OFFLOADED)) {
@@ -109,7 +109,7 @@ class FaultTest {
     }
 
     @Test
-    void a_full_table_is_counted_and_established_connections_live() throws Exception {
+    void a_full_flow_table_is_reported_and_established_connections_survive() throws Exception {
         int room = 1000;
         try (Site site = Site.twoArm(1, Frames.OFFLOADED)) {
             Weir weir = new Weir(site.balancer(), "weir");

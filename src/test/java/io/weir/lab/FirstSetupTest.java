@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class FirstSetupTest {
 
     @Test
-    void a_node_does_not_inherit_the_readiness_of_the_empty_node_before_it() {
+    void a_restarted_node_does_not_inherit_the_readiness_of_its_empty_configuration() {
         try (Lab lab = new Lab()) {
             Switch lan = new Switch(lab);
             Host first = lan.addHost("lb1", 1);

@@ -45,7 +45,7 @@ class FullNatChangeTest {
     }
 
     @Test
-    void connections_keep_their_source_through_changes_of_mode_a_killed_process_and_larger_tables() throws IOException {
+    void connections_keep_their_source_address_after_a_mode_change_a_kill_and_a_table_resize() throws IOException {
         try (Office office = new Office(XdpMode.TC)) {
             Backend.start(office.near, "near", Site.SERVER_PORT);
             office.near.route(Office.CLIENT.v4(), Office.BALANCER.v4());
@@ -83,7 +83,7 @@ class FullNatChangeTest {
     }
 
     @Test
-    void a_host_that_uses_all_ports_leaves_half_to_translated_connections_until_the_data_path_is_removed()
+    void if_the_host_uses_all_ports_half_are_reserved_for_full_nat_until_detach()
             throws IOException {
         try (Office office = new Office(XdpMode.TC)) {
             Backend.start(office.near, "near", Site.SERVER_PORT);
@@ -109,7 +109,7 @@ class FullNatChangeTest {
     }
 
     @Test
-    void datagrams_go_on_from_the_address_that_replaces_their_source_address() throws IOException {
+    void udp_flows_switch_to_the_new_source_address_when_theirs_is_replaced() throws IOException {
         try (Office office = new Office(XdpMode.TC)) {
             Backend.start(office.container, "container", Site.SERVER_PORT);
             office.run(Office.proxies(Site.PORT, Office.CONTAINER, Site.SERVER_PORT, ":mode :full-nat"), "");
@@ -171,7 +171,7 @@ class FullNatChangeTest {
     }
 
     @Test
-    void a_connection_that_the_data_path_does_not_know_is_reset_at_once() throws IOException {
+    void an_unknown_connection_is_reset_immediately() throws IOException {
         try (Office office = new Office(XdpMode.TC)) {
             Backend.start(office.near, "near", Site.SERVER_PORT);
             Program node = office.run(proxies(":mode :full-nat"), "");
@@ -189,7 +189,7 @@ class FullNatChangeTest {
 
     @Test
     @Tag("slow")
-    void when_the_ports_run_out_the_node_says_to_add_an_address_and_that_helps() throws IOException {
+    void source_port_exhaustion_is_reported_and_fixed_by_adding_an_address() throws IOException {
         try (Office office = new Office(XdpMode.TC)) {
             Backend.start(office.near, "near", Site.SERVER_PORT);
             office.balancer.run("sysctl -qw net.ipv4.ip_local_port_range='1024 49151'");

@@ -25,13 +25,13 @@ class FullNatPairTest {
     private static final int CONNECTIONS = 100;
 
     @Test
-    void connections_by_server_name_outlive_their_host() {
+    void sni_connections_survive_the_failure_of_their_host() {
         outlive(WeirBalancer::byName, Rack.PORT);
     }
 
     @Test
     @Tag("slow")
-    void plain_connections_outlive_their_host() {
+    void plain_connections_survive_the_failure_of_their_host() {
         outlive(WeirBalancer::inFullNat, Rack.BACKEND_PORT);
     }
 

@@ -83,14 +83,14 @@ class FullNatTest {
     }
 
     @Test
-    void a_target_on_the_switch_sees_the_VIP_whether_the_client_is_far_its_neighbour_or_itself() throws IOException {
+    void a_target_in_the_local_subnet_sees_the_VIP_as_the_source_of_every_client() throws IOException {
         for (Host from : List.of(office.client, office.neighbour, office.near)) {
             assertSeen(from, TO_NEAR, "near", Office.VIP);
         }
     }
 
     @Test
-    void a_target_behind_a_router_sees_the_host_or_the_listed_address() throws IOException {
+    void a_target_behind_a_router_sees_the_host_address_or_the_configured_source_address() throws IOException {
         assertSeen(office.client, TO_FAR, "far", Office.BALANCER);
         assertSeen(office.client, BY_SPARE, "far", Office.SPARE);
     }
@@ -117,7 +117,7 @@ class FullNatTest {
     }
 
     @Test
-    void bulk_data_and_connections_by_server_name_arrive_whole() throws Exception {
+    void bulk_data_and_sni_connections_arrive_intact() throws Exception {
         for (String vip : Office.VIP.both()) {
             echo.returnsTo(office.client, vip);
             try (Visit visit = Visit.open(office.client, vip, SniSite.PORT)) {
@@ -128,7 +128,7 @@ class FullNatTest {
     }
 
     @Test
-    void datagrams_in_fragments_arrive_both_ways() throws IOException {
+    void fragmented_datagrams_arrive_in_both_directions() throws IOException {
         for (String vip : Office.VIP.both()) {
             try (Conversation udp = Conversation.udp(office.client, vip, TO_FAR)) {
                 assertThat(udp.seen("x".repeat(5000)).address()).isEqualTo(Office.BALANCER.like(vip));
@@ -137,7 +137,7 @@ class FullNatTest {
     }
 
     @Test
-    void the_source_that_a_server_logs_leads_back_to_its_client() throws IOException {
+    void the_connection_list_maps_a_translated_source_to_its_client() throws IOException {
         try (Conversation open = Conversation.tcp(office.client, Site.VIP_V4, BY_SPARE)) {
             String source = Office.SPARE.v4() + ":" + open.seen().client().getPort() + " ";
             assertThat(office.weir.ask("connections"))
@@ -157,7 +157,7 @@ class FullNatTest {
     }
 
     @Test
-    void no_source_port_is_one_that_the_host_gives_to_its_own_connections() {
+    void no_translated_source_port_is_in_the_ephemeral_range_of_the_host() {
         List<Integer> ports = Crowd.repeat(300, () -> {
             try (Conversation open = Conversation.tcp(office.client, Site.VIP_V4, TO_FAR)) {
                 return open.seen().client().getPort();

@@ -25,7 +25,7 @@ class HealthTest {
     }
 
     @Test
-    void a_killed_server_gets_nothing_once_its_checks_have_failed_and_comes_back_in_steps() {
+    void a_killed_server_gets_no_connections_after_failed_checks_and_regains_its_weight_in_steps() {
         try (ControlSite control = ControlSite.start(2, "", settings(""))) {
             Console console = control.console();
             Await.until(
@@ -68,7 +68,7 @@ class HealthTest {
     }
 
     @Test
-    void when_all_have_failed_all_keep_their_weights_but_not_the_one_that_is_down_by_the_operators_word() {
+    void if_all_targets_are_unhealthy_all_are_used_except_one_that_was_forced_down() {
         try (ControlSite control = ControlSite.start(2, "", settings(""))) {
             Console console = control.console();
             control.site().server(1).close();
@@ -85,7 +85,7 @@ class HealthTest {
     }
 
     @Test
-    void an_nginx_that_answers_500_hangs_or_is_killed_is_left_alone_until_it_answers_well() throws Exception {
+    void an_nginx_that_returns_500_hangs_or_is_killed_gets_no_connections_until_it_recovers() throws Exception {
         String checks = settings(":type :http :port " + Nginx.PORT + " :path \"/health\"");
         try (ControlSite control =
                 ControlSite.start(2, "", checks.replace(":recovery-step-sec 1", ":recovery-step-sec 0"))) {

@@ -42,7 +42,7 @@ class ImportComparisonTest {
             """;
 
     @Test
-    void a_lost_server_is_the_only_difference_that_the_import_did_not_name(@TempDir Path directory) throws Exception {
+    void a_server_removed_from_the_import_is_the_only_unexpected_difference(@TempDir Path directory) throws Exception {
         Result result = new ImportComparison(Files.writeString(directory.resolve("haproxy.cfg"), FILE))
                 .run(text -> text.replace("{:name \"c\" :ip \"10.0.0.3\" :port 80}", ""));
 

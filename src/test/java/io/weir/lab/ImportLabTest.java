@@ -57,7 +57,7 @@ class ImportLabTest {
 
     @ParameterizedTest
     @MethodSource("files")
-    void the_program_and_weir_give_the_same_answers_also_with_a_dead_server(String name) throws Exception {
+    void the_original_program_and_weir_give_the_same_answers_before_and_after_a_server_dies(String name) throws Exception {
         Path file = FILES.resolve(name);
         answers(file, office -> original(office, file));
         answers(file, office -> {
@@ -80,7 +80,7 @@ class ImportLabTest {
 
     @ParameterizedTest
     @MethodSource("filesOfProxies")
-    void the_import_names_every_difference_in_the_network_that_the_file_implies(String name) throws Exception {
+    void the_import_warns_about_every_difference_that_the_comparison_finds(String name) throws Exception {
         assertThat(new ImportComparison(FILES.resolve(name)).run(text -> text).unnamed())
                 .isEmpty();
     }

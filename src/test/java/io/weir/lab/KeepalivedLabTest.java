@@ -65,14 +65,14 @@ class KeepalivedLabTest {
 
     @Test
     @Order(1)
-    void the_kernel_forwards_and_delivers_what_arrives_by_the_macvlan() throws IOException {
+    void the_kernel_forwards_and_delivers_packets_that_arrive_on_the_macvlan() throws IOException {
         assertServes();
         assertThat(get("8081/api/v1/status")).contains("\"obstacles\":[]");
     }
 
     @Test
     @Order(2)
-    void the_role_is_inferred_until_the_FIFO_can_be_read() {
+    void the_vrrp_role_is_inferred_until_the_FIFO_can_be_read() {
         node.await(line -> line.contains("outage role_unknown: ") && line.contains("chown"));
         assertThat(get("8081/api/v1/status")).contains("{\"instance\":\"clients\",\"role\":\"master\",");
         lb.run("chown " + USER + " " + run.resolve("vrrp"));
@@ -81,7 +81,7 @@ class KeepalivedLabTest {
 
     @Test
     @Order(3)
-    void the_macvlan_of_the_next_keepalived_forwards_too() throws IOException {
+    void the_new_macvlan_forwards_after_keepalived_restarts() throws IOException {
         keepalived.stop();
         Await.until("the macvlan is gone", () -> !lb.run("ip -br link").contains("vrrp.90"));
         lb.run("mkfifo -m 666 " + run.resolve("vrrp") + " || true"); // the node may have made it
@@ -95,7 +95,7 @@ class KeepalivedLabTest {
 
     @Test
     @Order(4)
-    void a_lost_VIP_forwarding_that_is_off_and_a_failed_reload_are_named_everywhere() throws IOException {
+    void a_lost_VIP_disabled_forwarding_and_a_failed_reload_are_all_reported() throws IOException {
         Await.until(
                 "it has seen the VIP as the master",
                 () -> get("8081/api/v1/status")
@@ -129,7 +129,7 @@ class KeepalivedLabTest {
 
     @Test
     @Order(5)
-    void an_address_of_the_link_that_no_host_has_is_found_by_asking() {
+    void an_unused_address_on_the_link_is_detected_by_probing() {
         IpAddress nobodys = IpAddress.parse("10.80.1.99");
         Set<IpAddress> asked = Set.of(nobodys, IpAddress.parse("10.80.1.2"), IpAddress.parse("203.0.113.1"));
         Await.until(

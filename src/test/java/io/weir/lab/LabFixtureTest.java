@@ -16,7 +16,7 @@ class LabFixtureTest {
 
     @ParameterizedTest
     @EnumSource
-    void servers_are_reached_through_the_router_in_both_shapes(Frames frames) throws Exception {
+    void servers_are_reachable_through_the_router_in_both_topologies(Frames frames) throws Exception {
         for (Site site : new Site[] {Site.twoArm(1, frames), Site.oneArm(1, frames)}) {
             try (site) {
                 for (var server : new io.weir.model.Endpoint[] {site.serverV4(1), site.serverV6(1)}) {

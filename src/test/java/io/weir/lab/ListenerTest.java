@@ -111,7 +111,7 @@ class ListenerTest {
         "2001:db8::1, 90, web2",
         Site.VIP_V6 + ", 90, web2"
     })
-    void an_interface_listener_takes_every_address_that_no_vip_takes(String address, int port, String server) {
+    void an_interface_listener_accepts_every_address_that_no_vip_listener_matches(String address, int port, String server) {
         assertThat(Crowd.ask(10, () -> Conversation.tcp(site.client(), address, port)))
                 .containsExactly(Map.entry(server, 10));
         assertThat(Crowd.ask(10, () -> Conversation.udp(site.client(), address, port)))
@@ -135,7 +135,7 @@ class ListenerTest {
     }
 
     @Test
-    void with_session_persistence_a_client_always_finds_the_same_server() {
+    void with_session_persistence_a_client_always_reaches_the_same_server() {
         Set<String> servers = new HashSet<>();
         for (int number = 0; number < CLIENTS; number++) {
             InetAddress local = InetAddress.ofLiteral(sticky(number));

@@ -82,7 +82,7 @@ class LocalClientsTest {
 
     @Test
     @Order(5)
-    void a_listener_without_an_address_serves_them_at_loopback_and_host_addresses() throws IOException {
+    void a_listener_without_an_address_serves_local_clients_on_loopback_and_host_addresses() throws IOException {
         for (At address : List.of(LOOPBACK, Office.BALANCER)) {
             assertServed(address, 80, "far");
             assertServed(address, 83, "far");
@@ -91,7 +91,7 @@ class LocalClientsTest {
 
     @Test
     @Order(6)
-    void after_a_reload_they_reach_targets_on_this_host_and_a_listener_that_got_the_key() throws IOException {
+    void a_reload_can_add_local_targets_and_enable_local_clients() throws IOException {
         office.weir.reload(office.configuration(
                 everywhere(81, LOOPBACK.both(), FULL)
                         + everywhere(82, Office.BALANCER.both(), FULL)
@@ -108,14 +108,14 @@ class LocalClientsTest {
 
     @Test
     @Order(2)
-    void a_vip_serves_them_in_full_nat_and_in_nat() throws IOException {
+    void a_vip_serves_local_clients_in_full_nat_and_in_nat() throws IOException {
         assertServed(Office.VIP, 87, "far");
         assertServed(Office.VIP, 88, "far");
     }
 
     @Test
     @Order(3)
-    void nat_without_hairpin_serves_them_at_the_hosts_address_and_refuses_them_at_loopback() throws IOException {
+    void nat_without_hairpin_serves_local_clients_on_the_host_address_but_not_on_loopback() throws IOException {
         assertServed(Office.BALANCER, 90, "far");
         for (String ip : LOOPBACK.both()) {
             assertThatThrownBy(() -> Conversation.tcp(office.balancer, ip, 90)).isInstanceOf(ConnectException.class);
@@ -124,7 +124,7 @@ class LocalClientsTest {
 
     @Test
     @Order(1)
-    void a_listener_without_the_key_or_with_a_vip_leaves_the_loopback_address_alone() {
+    void a_listener_with_a_vip_or_without_local_clients_ignores_the_loopback_address() {
         for (int port : List.of(85, 87)) {
             assertThatThrownBy(() -> Conversation.tcp(office.balancer, LOOPBACK.v4(), port))
                     .isInstanceOf(ConnectException.class);

@@ -30,7 +30,7 @@ class ManualFirewallTest {
     /** With a smaller MTU behind, the kernel has to fragment, so that these packets pass the firewall. */
     @ParameterizedTest
     @EnumSource(names = {"NATIVE", "GENERIC", "TC"})
-    void stop_new_connections_to_backends_and_nothing_of_the_listeners(XdpMode mode) throws Exception {
+    void the_documented_firewall_rules_block_direct_connections_to_backends_but_not_listener_traffic(XdpMode mode) throws Exception {
         try (Site site = Site.twoArm(1, Frames.WHOLE)) {
             site.balancer().run("ip link set back1 mtu 1300");
             site.serverHost(1).run("ip link set eth0 mtu 1300");

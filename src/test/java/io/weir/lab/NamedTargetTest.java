@@ -15,7 +15,7 @@ class NamedTargetTest {
     private static final String TARGET = "{:host \"web.site.test\" :port 8080 :weight 100 :dns-refresh-seconds 1}";
 
     @Test
-    void a_name_that_moves_takes_new_connections_along_and_leaves_the_established_ones() throws Exception {
+    void a_dns_change_redirects_new_connections_and_keeps_established_ones() throws Exception {
         try (ControlSite control = ControlSite.with(2)) {
             Program server = Dnsmasq.serve(control.site().balancer(), record(control, 1));
             Path names = control.site().lab().file("names");
@@ -50,7 +50,7 @@ class NamedTargetTest {
     }
 
     @Test
-    void a_name_without_an_address_stops_the_start_and_leaves_nothing() {
+    void an_unresolvable_name_fails_the_start_and_leaves_nothing_behind() {
         try (ControlSite control = ControlSite.with(1)) {
             Dnsmasq.serve(control.site().balancer(), "10.0.0.1 other.site.test\n");
             Program.End end = run(control, "").end();

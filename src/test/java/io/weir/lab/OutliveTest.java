@@ -43,7 +43,7 @@ class OutliveTest {
     }
 
     @Test
-    void downloads_of_1_GB_survive_other_weights_removed_targets_reloads_restarts_and_kill_9() throws Exception {
+    void downloads_of_1_GB_survive_weight_changes_removed_targets_reloads_restarts_and_kill_9() throws Exception {
         Nginx.Asset asset = Nginx.asset(site.lab(), "big", MEGABYTES);
         List<Download> downloads = List.of(download(Site.VIP_V4, asset.name()), download(Site.VIP_V6, asset.name()));
         go(downloads, STEP);

@@ -67,7 +67,7 @@ class OutsidersTest {
     }
 
     @Test
-    void another_user_of_the_host_reads_neither_pins_nor_clients_and_holds_no_lock() throws Exception {
+    void an_unprivileged_user_cannot_read_pins_or_the_access_log_or_take_locks() throws Exception {
         Path log = site.lab().file("access.log");
         Program program = run(":closing-timeout-sec 1 :access-log {:enabled true :path \"" + log + "\"}");
         assertThat(ask(Site.VIP_V4, Site.PORT)).isEqualTo("web1");
@@ -99,7 +99,7 @@ class OutsidersTest {
     }
 
     @Test
-    void another_user_who_was_first_at_the_pin_path_is_named() {
+    void a_pin_path_owned_by_another_user_is_refused_and_the_user_is_named() {
         site.balancer().run("mkdir -p " + weir.pins() + " && chown 65534:65534 " + weir.pins());
 
         Program.End end = weir.begin(config("")).end();
@@ -110,7 +110,7 @@ class OutsidersTest {
     }
 
     @Test
-    void a_neighbour_with_a_route_to_loopback_addresses_gets_no_answer_from_them() throws Exception {
+    void a_neighbour_cannot_reach_loopback_addresses_by_routing_to_them() throws Exception {
         for (int port : List.of(Site.SERVER_PORT, OTHER_PORT)) {
             Backend.start(site.balancer(), "local", new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), port));
         }
@@ -129,7 +129,7 @@ class OutsidersTest {
     }
 
     @Test
-    void a_neighbour_reaches_other_ports_of_a_target_only_where_targets_are_not_protected() throws Exception {
+    void a_neighbour_reaches_other_ports_of_a_target_only_without_protect_targets() throws Exception {
         Backend.start(site.serverHost(1), "past", OTHER_PORT);
         String target = site.serverV4(1).address().toString();
         Program open = run("");
@@ -144,7 +144,7 @@ class OutsidersTest {
     }
 
     @Test
-    void a_web_page_of_another_origin_neither_reads_nor_steers_by_the_browser_of_an_operator() {
+    void the_admin_api_rejects_cross_origin_browser_requests() {
         run("");
         String drain = "-H 'Content-Type: text/plain' -d '{\"target\": \"" + site.serverV4(1) + "\"}' ";
 

@@ -52,7 +52,7 @@ class PairTest {
 
     @Test
     @Order(1)
-    void keepalived_takes_the_example_of_each_node() {
+    void keepalived_accepts_the_example_configuration_of_each_node() {
         for (Place place : drill.rack().places()) {
             assertThat(drill.node(place).keepalived().test()).isEmpty();
         }
@@ -60,7 +60,7 @@ class PairTest {
 
     @Test
     @Order(2)
-    void a_killed_JVM_loses_no_packet_moves_no_VIP_and_the_next_one_goes_on() {
+    void killing_and_restarting_the_JVM_loses_no_packet_and_moves_no_VIP() {
         drill.client().hold(CONNECTIONS);
         long lost = Resent.forNeed(drill.rack());
         drill.client().mark();
@@ -98,7 +98,7 @@ class PairTest {
 
     @Test
     @Order(4)
-    void connections_go_on_after_a_planned_switchover() {
+    void connections_survive_a_planned_switchover() {
         drill.client().hold(CONNECTIONS);
         Result result = drill.strike(Blow.PLANNED, WATCH);
         assertAllLive(result.outcome());
@@ -111,7 +111,7 @@ class PairTest {
 
     @Test
     @Order(5)
-    void the_VIPs_leave_a_node_whose_data_path_is_taken_off_which_must_be_said_with_force() {
+    void detach_needs_force_on_the_master_and_then_moves_the_VIPs() {
         WeirBalancer weir = (WeirBalancer) drill.node(Place.ONE).balancer();
         weir.end();
         assertThat(weir.detach()).isEqualTo(1);
@@ -127,7 +127,7 @@ class PairTest {
 
     @Test
     @Order(6)
-    void a_node_in_standby_hands_the_VIPs_over_and_the_last_one_in_service_refuses() {
+    void standby_hands_the_VIPs_over_and_is_refused_on_the_last_node_in_service() {
         WeirBalancer one = (WeirBalancer) drill.node(Place.ONE).balancer();
         WeirBalancer two = (WeirBalancer) drill.node(Place.TWO).balancer();
         Await.until(

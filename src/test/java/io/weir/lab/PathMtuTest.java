@@ -183,7 +183,7 @@ class PathMtuTest {
         "CLIENT_SIDE, 4", "CLIENT_SIDE, 6", "SERVER_SIDE, 4", "SERVER_SIDE, 6",
         "CLIENT_CABLE, 4", "CLIENT_CABLE, 6", "SERVER_CABLE, 4", "SERVER_CABLE, 6"
     })
-    void both_ends_learn_of_a_hop_of_1280_bytes_and_no_byte_is_lost(Place place, int family) {
+    void both_ends_discover_a_path_mtu_of_1280_and_no_byte_is_lost(Place place, int family) {
         links.get(1 + place.ordinal()).mtu(NARROW);
 
         echo.returnsTo(client, family == 4 ? Site.VIP_V4 : Site.VIP_V6);
@@ -199,7 +199,7 @@ class PathMtuTest {
 
     @ParameterizedTest
     @EnumSource
-    void so_do_the_ends_of_a_connection_by_server_name_whose_hello_is_larger_than_that(Place place) throws Exception {
+    void path_mtu_discovery_works_for_sni_connections_with_a_hello_larger_than_the_mtu(Place place) throws Exception {
         links.get(1 + place.ordinal()).mtu(NARROW);
 
         for (String vip : List.of(Site.VIP_V4, Site.VIP_V6)) {
@@ -214,7 +214,7 @@ class PathMtuTest {
 
     @ParameterizedTest
     @EnumSource
-    void so_do_the_ends_of_a_connection_in_full_nat(Place place) {
+    void path_mtu_discovery_works_in_full_nat(Place place) {
         links.get(1 + place.ordinal()).mtu(NARROW);
 
         for (String vip : FULL_NAT.both()) {

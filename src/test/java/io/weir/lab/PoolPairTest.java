@@ -29,7 +29,7 @@ class PoolPairTest {
     }
 
     @Test
-    void stored_clients_a_takeover_by_a_backup_and_resets_hold_on_both_nodes() throws IOException {
+    void persistence_entries_failover_to_a_backup_and_resets_apply_on_both_nodes() throws IOException {
         Host client = lan.addHost("client", 10);
         List<Host> servers = List.of(lan.addHost("web1", 21), lan.addHost("web2", 22));
         servers.forEach(

@@ -100,7 +100,7 @@ class PoolTest {
 
     @Test
     @Order(3)
-    void ten_connections_of_a_pool_are_five_and_five() {
+    void round_robin_splits_ten_connections_evenly_between_two_targets() {
         serve(8001, 1, 2);
         assertThat(Stream.generate(() -> ask(8001)).limit(10).collect(Collectors.joining(" ")))
                 .isEqualTo("web1 web2 ".repeat(5).strip());
@@ -108,7 +108,7 @@ class PoolTest {
 
     @Test
     @Order(4)
-    void least_connections_sends_a_burst_where_connections_have_ended() {
+    void least_connections_sends_a_burst_to_the_target_whose_connections_have_ended() {
         serve(8002, 1, 2);
         Map<String, List<Conversation>> first = burst(8002, 200);
         assertThat(first.get("web1").size())
@@ -123,7 +123,7 @@ class PoolTest {
     @ParameterizedTest
     @ValueSource(ints = {8003, 8004, 8005})
     @Order(1)
-    void without_any_check_a_dead_server_fails_no_new_connection(int port) {
+    void retries_hide_a_dead_server_from_new_connections_without_health_checks(int port) {
         List<Backend> servers = serve(port, 1, 2, 3);
         assertThat(answers(port, 60)).containsOnly("web1", "web2", "web3");
 
@@ -139,7 +139,7 @@ class PoolTest {
 
     @Test
     @Order(9)
-    void a_backup_takes_over_for_good_and_the_clients_of_the_failed_server_are_told() throws IOException {
+    void without_failback_a_backup_keeps_serving_and_clients_of_the_failed_server_are_reset() throws IOException {
         assertThat(reason("db", 2)).isEqualTo("backup, standing by");
         try (SocketChannel waiting =
                 site.client().in(() -> SocketChannel.open(new InetSocketAddress(Site.VIP_V4, 8006)))) {
@@ -168,7 +168,7 @@ class PoolTest {
 
     @Test
     @Order(6)
-    void a_stored_client_keeps_its_server_on_all_ports_through_a_drain_and_a_restart_until_it_is_cleared() {
+    void a_persistent_client_keeps_its_server_across_ports_a_drain_and_a_restart_until_cleared() {
         List.of(8007, 8020, 8029).forEach(port -> serve(port, 1, 2));
         assertThat(ask(8007)).isEqualTo("web1");
         console.post("drains", "{\"proxy\":\"control\",\"target\":\"10.80.1.2\"}");
@@ -217,7 +217,7 @@ class PoolTest {
 
     @Test
     @Order(8)
-    void a_list_of_a_hundred_thousand_prefixes_keeps_a_client_out_and_a_reload_reads_it_again() throws IOException {
+    void a_deny_list_of_100000_prefixes_blocks_a_client_and_is_read_again_on_reload() throws IOException {
         serve(8010, 1);
         InetAddress other = InetAddress.ofLiteral("192.0.2.11");
         assertThatThrownBy(() -> Conversation.tcp(site.client(), other, Site.VIP_V4, 8010, 200))
@@ -236,7 +236,7 @@ class PoolTest {
 
     @Test
     @Order(7)
-    void a_port_alone_listens_on_all_addresses_of_the_host_and_a_whole_server_can_be_drained() {
+    void a_listener_without_an_address_uses_all_host_addresses_and_a_server_can_be_drained_by_ip() {
         serve(8011, 1, 3);
         assertThat(Crowd.ask(40, () -> Conversation.tcp(site.client(), "192.0.2.1", 8011)))
                 .containsOnlyKeys("web1", "web3");
@@ -253,7 +253,7 @@ class PoolTest {
 
     @Test
     @Order(2)
-    void the_admin_api_adds_a_proxy_with_two_vips_resets_the_clients_of_a_removed_target_and_names_no_program_or_file()
+    void a_proxy_added_by_the_admin_api_can_have_two_vips_and_reset_clients_but_cannot_use_files_or_commands()
             throws IOException {
         serve(8012, 1, 2);
         String proxy = """

@@ -41,7 +41,7 @@ class PortReuseTest {
 
     @Test
     @Tag("slow")
-    void nor_in_three_minutes_of_ten_thousand_connections_a_second() throws Exception {
+    void no_client_waits_for_a_retransmission_in_three_minutes_at_10000_connections_per_second() throws Exception {
         assertThat(churn(180 * EACH_SECOND, "32768 60999")).isGreaterThan(0.99 * EACH_SECOND);
     }
 

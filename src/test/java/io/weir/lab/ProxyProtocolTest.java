@@ -159,7 +159,7 @@ class ProxyProtocolTest {
 
     @Test
     @Order(2)
-    void servers_learn_both_ends_and_nothing_is_sent_twice() throws IOException {
+    void servers_receive_the_client_and_vip_addresses_without_retransmissions() throws IOException {
         long timeouts = timeouts();
         for (String vip : Office.VIP.both()) {
             assertNginxKnowsTheClient(vip);
@@ -174,7 +174,7 @@ class ProxyProtocolTest {
 
     @Test
     @Order(4)
-    void health_checks_send_the_header_too() {
+    void health_checks_send_the_proxy_header_too() {
         Await.until(
                 "nginx has accepted a check",
                 () -> Run.shell("cat " + office.lab.file("nginx.log")).contains(Office.BALANCER.v4() + " GET /health"));
@@ -203,7 +203,7 @@ class ProxyProtocolTest {
     @ParameterizedTest
     @EnumSource
     @Order(1)
-    void the_header_arrives_once_although_a_packet_is_lost(Loss loss) throws Exception {
+    void the_proxy_header_arrives_once_despite_packet_loss(Loss loss) throws Exception {
         Host losing = loss.atServer ? office.near : office.client;
         losing.run("nft -f " + office.lab.write("loss.nft", loss.rules));
 
@@ -279,14 +279,14 @@ class ProxyProtocolTest {
 
     @Test
     @Order(3)
-    void megabytes_pass_each_way() throws Exception {
+    void megabytes_of_data_arrive_intact_in_both_directions() throws Exception {
         exchange(8);
     }
 
     @Test
     @Tag("slow")
     @Order(5)
-    void a_gigabyte_passes_each_way() throws Exception {
+    void a_gigabyte_arrives_intact_in_both_directions() throws Exception {
         exchange(1024);
         Proof.say("%s, :%s, :%s: 1,024 MB each way in both families, every byte compared", mode, translation, version);
     }

@@ -16,7 +16,7 @@ class RateLimitTest {
     private static final int COMING = 40;
 
     @Test
-    void a_tight_limit_lets_through_what_it_says_counts_the_rest_and_touches_no_established_connection()
+    void a_rate_limit_drops_and_counts_excess_connections_and_spares_established_ones()
             throws Exception {
         try (ControlSite control = ControlSite.start(1, "", "");
                 Conversation established = control.open()) {
@@ -42,7 +42,7 @@ class RateLimitTest {
     }
 
     @Test
-    void a_reload_sets_and_lifts_a_limit_and_one_with_a_wrong_limit_changes_nothing() throws Exception {
+    void a_reload_sets_and_removes_a_rate_limit_and_an_invalid_limit_changes_nothing() throws Exception {
         try (ControlSite control = ControlSite.start(1, "", "")) {
             String limit = ":rate-limits {:per-source {:requests-per-sec 1 :burst %d}}";
             long begun = System.nanoTime();

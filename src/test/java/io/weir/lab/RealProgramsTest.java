@@ -44,7 +44,7 @@ class RealProgramsTest {
     /** iperf3's control connection, data connections and datagrams are separate flows. */
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void iperf3_moves_its_bytes_both_ways_and_its_datagrams(String vip) throws Exception {
+    void iperf3_works_over_tcp_in_both_directions_and_over_udp(String vip) throws Exception {
         JsonNode sent = iperf(vip, "-P 2");
         assertMoved(sent);
         JsonNode fetched = iperf(vip, "-R");
@@ -73,7 +73,7 @@ class RealProgramsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void nc_hands_a_text_over_and_gets_one_back(String vip) throws Exception {
+    void netcat_sends_and_receives_text(String vip) throws Exception {
         Lab lab = site.lab();
         Path question = lab.write("question", "question ".repeat(1000));
         Path answer = lab.write("answer", "answer ".repeat(1000));

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class RefusedFramesTest {
 
     @Test
-    void a_card_that_takes_no_more_frames_of_xdp_is_counted_and_sent_to_by_tc() throws Exception {
+    void frames_refused_by_a_NIC_are_counted_and_forwarding_falls_back_to_tc() throws Exception {
         try (Site site = Site.twoArm(1, Frames.WHOLE)) {
             Weir weir = new Weir(site.balancer(), "weir");
             weir.run(site.desired(Settings.DEFAULT.withXdpMode(XdpMode.NATIVE), 100));

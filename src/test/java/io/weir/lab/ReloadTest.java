@@ -66,7 +66,7 @@ class ReloadTest {
     }
 
     @Test
-    void a_download_goes_on_through_reloads_that_change_weights_remove_targets_and_are_refused() throws Exception {
+    void a_download_survives_reloads_that_change_weights_remove_targets_or_are_refused() throws Exception {
         Nginx.Asset asset = Nginx.asset(site.lab(), "big", 256);
         Download download =
                 Download.start(site.client(), "http://" + Site.VIP_V4 + ":" + FILES_PORT + "/" + asset.name());
@@ -102,7 +102,7 @@ class ReloadTest {
     }
 
     @Test
-    void many_signals_at_once_under_traffic_end_with_the_last_file_and_cost_no_connection() {
+    void a_burst_of_reload_signals_applies_the_last_file_and_loses_no_connection() {
         for (int signal = 1; signal <= STORM; signal++) {
             weir.write(weir.text(desired(signal, 100 - signal)));
             site.balancer().run("kill -HUP " + node.pid());

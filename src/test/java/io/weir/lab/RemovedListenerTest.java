@@ -71,7 +71,7 @@ class RemovedListenerTest {
     }
 
     @Test
-    void a_drain_waits_for_a_connection_of_the_port_that_the_proxy_had_before() throws Exception {
+    void a_drain_waits_for_a_connection_to_the_previous_port_of_the_proxy() throws Exception {
         try (ControlSite control = ControlSite.with(1)) {
             String before = control.config(control.targets(100), "", "");
             control.weir().begin(before).await(line -> line.contains(" ready: "));

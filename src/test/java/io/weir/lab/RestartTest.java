@@ -16,7 +16,7 @@ class RestartTest {
             ":health-check-enabled true :health-check-defaults {:interval-ms 60000 :timeout-ms 2000}";
 
     @Test
-    void neither_a_start_nor_a_crash_nor_a_new_data_path_gives_a_connection_to_a_target_that_is_out() {
+    void an_unavailable_target_gets_no_connection_after_a_start_a_crash_or_a_new_data_path() {
         try (ControlSite control = ControlSite.with(4)) {
             Console console = control.console();
             String config = control.config(control.targets(25, 25, 25, 25), ":when-no-target :reject", CHECKS);
@@ -56,7 +56,7 @@ class RestartTest {
     }
 
     @Test
-    void a_node_without_a_route_or_a_link_to_a_target_blames_itself() {
+    void a_missing_route_or_link_to_a_target_is_reported_as_a_local_fault() {
         try (ControlSite control = ControlSite.with(3)) {
             control.site()
                     .balancer()

@@ -62,7 +62,7 @@ class RevisionsTest {
 
     @Test
     @Order(1)
-    void one_command_changes_both_and_connections_go_on() throws IOException {
+    void one_command_changes_both_nodes_and_connections_survive() throws IOException {
         try (Conversation old = Conversation.tcp(client, "192.0.2.2", 80)) {
             assertThat(old.seen().server()).isEqualTo("web1");
             assertThat(weir(2, "target", "add", "web", "192.0.2.22:80"))
@@ -83,7 +83,7 @@ class RevisionsTest {
 
     @Test
     @Order(2)
-    void what_one_node_cannot_run_is_on_none() throws IOException {
+    void a_revision_that_one_node_cannot_run_is_applied_on_no_node() throws IOException {
         assertThat(apply(PROXIES.replace(":mode", ":health-check {:type :command :command \"of-1\"} :mode"), ""))
                 .contains("nothing has changed, because lb-2 refuses it", "of-1");
         assertThat(api(1, "revisions", "")).doesNotContain("\"number\":4");
@@ -92,7 +92,7 @@ class RevisionsTest {
 
     @Test
     @Order(3)
-    void an_invitation_brings_the_keys_once() throws IOException {
+    void an_invitation_delivers_the_keys_only_once() throws IOException {
         String token = api(1, "cluster/invite", "{}").replaceAll(".*--token (\\w+).*", "$1");
         String[] join = {
             "setup",
@@ -140,7 +140,7 @@ class RevisionsTest {
 
     @Test
     @Order(5)
-    void a_change_takes_itself_back_although_its_node_has_died_and_that_blocks_no_other() throws IOException {
+    void an_unconfirmed_change_is_reverted_after_its_node_dies_and_does_not_block_later_changes() throws IOException {
         assertThat(apply(PROXIES, ", \"confirm-sec\": 2")).contains("it takes itself back in 2 s");
         NODES[1].kill();
         assertThat(ask(2)).isEqualTo("web1");
@@ -158,7 +158,7 @@ class RevisionsTest {
 
     @Test
     @Order(6)
-    void a_list_is_on_all_nodes_and_changes_only_with_a_reload() throws IOException {
+    void an_access_list_is_replicated_to_all_nodes_and_changes_only_on_reload() throws IOException {
         NODES[1].await(line -> line.contains(" ready: "));
         Path list = lab.write("blocked.txt", "198.51.100.1\n");
         assertThat(apply(PROXIES.replace(":mode", ":deny {:file \"" + list + "\"} :mode"), ""))
@@ -237,7 +237,7 @@ class RevisionsTest {
 
     @Test
     @Order(9)
-    void an_unconfirmed_change_is_reverted_although_a_name_of_the_earlier_revision_is_gone() throws IOException {
+    void an_unconfirmed_change_is_reverted_even_if_a_host_name_of_the_earlier_revision_no_longer_resolves() throws IOException {
         Files.writeString(lab.file("hosts"), hostsFile + "192.0.2.22 gone.test\n");
         assertThat(apply(PROXIES.replace("192.0.2.21:80", "gone.test:80"), "")).contains("in force on 2 nodes");
         Files.writeString(lab.file("hosts"), hostsFile);
@@ -292,7 +292,7 @@ class RevisionsTest {
 
     @Test
     @Order(12)
-    void a_node_without_revisions_that_differs_is_named_and_so_are_its_unsaved_changes() {
+    void a_node_without_revisions_is_reported_if_its_configuration_differs_or_has_unsaved_changes() {
         NODES[1].stop();
         begin(1, PROXIES, false).await(line -> line.contains(" ready: "));
         api(1, "proxies", "{\"name\": \"mail\", \"listen\": {\"port\": 25}, \"default-target\": \"192.0.2.21:25\"}");

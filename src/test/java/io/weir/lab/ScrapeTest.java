@@ -98,7 +98,7 @@ class ScrapeTest {
     }
 
     @Test
-    void counters_are_what_clients_did_also_while_they_do_it_and_after_a_restart() {
+    void counters_match_client_traffic_during_the_traffic_and_after_a_restart() {
         Program node = run(50, 50);
         AtomicInteger scrapes = new AtomicInteger();
         CompletableFuture<SortedMap<String, Integer>> traffic = CompletableFuture.supplyAsync(() -> connect(scrapes));
@@ -129,7 +129,7 @@ class ScrapeTest {
     }
 
     @Test
-    void a_port_that_is_taken_is_an_error_of_one_line_and_nothing_stays_behind() {
+    void a_metrics_port_in_use_gives_a_one_line_error_and_leaves_nothing_behind() {
         Program other = site.balancer().start("nc", "-l", "127.0.0.1", "9090");
         Await.until(
                 "the port is taken",

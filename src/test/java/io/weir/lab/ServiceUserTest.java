@@ -33,7 +33,7 @@ class ServiceUserTest {
             "--bounding-set=" + CAPABILITIES);
 
     @Test
-    void a_user_of_its_own_starts_it_again_and_root_takes_off_what_it_left() throws Exception {
+    void a_service_user_can_restart_weir_and_root_can_detach_its_data_path() throws Exception {
         try (Site site = Site.twoArm(1, Frames.OFFLOADED)) {
             Weir weir = new Weir(site.balancer(), "weir");
             Path run = site.lab().file("run");

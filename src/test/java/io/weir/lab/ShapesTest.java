@@ -66,7 +66,7 @@ class ShapesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void fragments_of_large_datagrams_stay_together_both_ways(String vip) {
+    void fragments_of_a_large_datagram_reach_the_same_host_in_both_directions(String vip) {
         String eightKilobytes = "x".repeat(8192);
         Crowd.repeat(FEW, () -> {
             try (Conversation conversation = Conversation.udp(site.client(), vip, Site.PORT)) {
@@ -81,7 +81,7 @@ class ShapesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void bulk_data_arrives_as_it_was_sent(String vip) {
+    void bulk_data_arrives_intact(String vip) {
         echo.returnsTo(site.client(), vip);
         Proof.say("%s %s: %d MB there and back, byte for byte, through %s", shape, mode, echo.megabytes(), vip);
     }

@@ -25,7 +25,7 @@ class SharedHostTest {
     private static final String OTHER_VIP = "198.51.100.80";
 
     @Test
-    void two_nodes_on_one_host_serve_each_its_clients_and_one_goes_on_when_the_other_is_taken_off() throws Exception {
+    void two_nodes_on_one_host_serve_their_own_clients_and_one_survives_the_detach_of_the_other() throws Exception {
         try (Site site = Site.twoArm(1, Frames.OFFLOADED)) {
             Host other = site.lab().host("other");
             site.lab().link(site.balancer(), "side", other, "eth0");
@@ -57,7 +57,7 @@ class SharedHostTest {
     }
 
     @Test
-    void nodes_in_two_network_namespaces_are_strangers() throws Exception {
+    void nodes_in_different_network_namespaces_are_independent() throws Exception {
         try (Site site = Site.twoArm(1, Frames.OFFLOADED);
                 Site elsewhere = Site.twoArm(1, Frames.OFFLOADED)) {
             Weir weir = new Weir(site.balancer(), "weir");
@@ -75,7 +75,7 @@ class SharedHostTest {
     }
 
     @Test
-    void the_pins_of_a_node_in_another_network_namespace_are_left_alone() throws Exception {
+    void the_pins_of_a_node_in_another_network_namespace_are_not_touched() throws Exception {
         try (Site site = Site.twoArm(1, Frames.OFFLOADED)) {
             Weir weir = new Weir(site.balancer(), "weir");
             Desired desired = site.desired(Settings.DEFAULT, 100);
@@ -90,7 +90,7 @@ class SharedHostTest {
 
     @ParameterizedTest
     @EnumSource(names = {"TC", "NATIVE"})
-    void an_interface_that_is_renamed_under_traffic_works_again_by_its_old_name(XdpMode mode) throws Exception {
+    void a_renamed_interface_is_attached_again_when_its_name_is_restored(XdpMode mode) throws Exception {
         try (Site site = Site.twoArm(1, mode == XdpMode.NATIVE ? Frames.WHOLE : Frames.OFFLOADED)) {
             Weir weir = new Weir(site.balancer(), "weir");
             Program node = weir.run(site.desired(Settings.DEFAULT.withXdpMode(mode), 100));

@@ -35,7 +35,7 @@ class SmallHostTest {
     }
 
     @Test
-    void what_the_heap_has_no_room_for_is_refused_with_the_limit_and_the_node_lives() {
+    void a_configuration_too_large_for_the_heap_is_refused_and_the_node_keeps_running() {
         try (Site site = Site.twoArm(1, Frames.OFFLOADED)) {
             Host host = site.balancer();
             Weir weir = new Weir(host, "weir");

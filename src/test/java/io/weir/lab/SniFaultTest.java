@@ -38,7 +38,7 @@ class SniFaultTest {
 
     @Test
     @Order(7)
-    void a_client_that_says_nothing_hears_the_default_target() throws Exception {
+    void a_silent_client_is_connected_to_the_default_target() throws Exception {
         try (Visit v4 = sni.open(Site.VIP_V4);
                 Visit v6 = sni.open(Site.VIP_V6)) {
             for (Visit visit : List.of(v4, v6)) {
@@ -56,7 +56,7 @@ class SniFaultTest {
 
     @Test
     @Order(3)
-    void lost_bytes_that_the_client_takes_for_delivered_are_sent_again() throws Exception {
+    void lost_bytes_that_were_already_acknowledged_to_the_client_are_sent_again() throws Exception {
         greetDespiteLossOf("meta length > 100");
     }
 
@@ -72,7 +72,7 @@ class SniFaultTest {
 
     @Test
     @Order(5)
-    void a_target_that_still_has_the_ports_earlier_connection_is_told_that_it_is_over() throws Exception {
+    void a_stale_connection_at_the_target_is_reset_when_the_client_port_is_reused() throws Exception {
         try (Visit visit = Visit.open(sni.client, 20_000, Site.VIP_V4, SniSite.PORT)) {
             visit.greet(HELLO);
             drop(sni.client, "output", "tcp sport 20000 tcp flags rst");
@@ -86,7 +86,7 @@ class SniFaultTest {
 
     @Test
     @Order(4)
-    void either_end_may_know_neither_scaled_windows_nor_sack() throws Exception {
+    void connections_work_if_either_end_lacks_window_scaling_and_sack() throws Exception {
         for (Host end : List.of(sni.client, sni.server)) {
             end.run("sysctl -qw net.ipv4.tcp_window_scaling=0 net.ipv4.tcp_sack=0");
             try (Visit visit = sni.open(Site.VIP_V4)) {
@@ -118,7 +118,7 @@ class SniFaultTest {
 
     @Test
     @Order(8)
-    void a_target_that_takes_only_small_segments_gets_no_others() throws Exception {
+    void a_target_with_a_small_mss_gets_no_larger_segments() throws Exception {
         sni.server.run("ip -6 route change default via fd80:1::1 advmss 1300");
         try {
             for (int i = 0; i < 2; i++) {
@@ -139,7 +139,7 @@ class SniFaultTest {
 
     @Test
     @Order(1)
-    void a_syn_flood_leaves_connections_and_waiting_hellos_alone() throws Exception {
+    void a_syn_flood_does_not_disturb_connections_or_pending_hellos() throws Exception {
         sni.site.balancer().route("10.64.0.0/10", Site.CLIENT_V4);
         try (Visit established = sni.open(Site.VIP_V4)) {
             established.greet(HELLO);
@@ -169,7 +169,7 @@ class SniFaultTest {
 
     @Test
     @Order(9)
-    void a_new_process_with_another_table_keeps_the_connections_and_detach_leaves_nothing() throws Exception {
+    void a_restart_with_another_table_size_keeps_connections_and_detach_leaves_nothing() throws Exception {
         try (Visit established = sni.open(Site.VIP_V6)) {
             established.greet(HELLO);
             Program node = sni.run(":max-connections 150000");

@@ -58,7 +58,7 @@ class SniTest {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void handshakes_over_ten_names_each_reach_their_own_server_which_sees_the_client(String vip) {
+    void handshakes_for_ten_names_reach_the_right_servers_with_the_client_address(String vip) {
         List<String> answers = curl(
                         vip,
                         "-Z --parallel-max 8 --parallel-immediate --http1.1 -H 'Connection: close'",
@@ -72,7 +72,7 @@ class SniTest {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void http2_and_client_certificates_are_between_the_ends(String vip) {
+    void http2_and_client_certificates_work_end_to_end(String vip) {
         assertThat(curl(vip, "--http2 --cert " + pem + " -w 'HTTP/%{http_version}\\n'", "t{0,9}.example.com"))
                 .matches("t0 .*CN=lab\nHTTP/2\nt9 .*CN=lab\nHTTP/2\\s*");
     }
@@ -97,7 +97,7 @@ class SniTest {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void the_exact_name_goes_before_the_wildcard_and_all_else_to_the_default_target(String vip) throws Exception {
+    void the_exact_name_has_priority_over_a_wildcard_and_other_names_go_to_the_default_target(String vip) throws Exception {
         assertThat(sni.reached(vip, hello("Exact.A.test.", 0))).isEqualTo("exact");
         assertThat(sni.reached(vip, hello("other.a.test", 0))).isEqualTo("any");
         assertThat(sni.reached(vip, hello("two.labels.a.test", 0))).isEqualTo("default");
@@ -108,7 +108,7 @@ class SniTest {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void a_client_that_waits_for_an_acknowledgment_before_it_sends_the_name_gets_one(String vip) throws Exception {
+    void a_partial_hello_is_acknowledged_so_that_the_client_sends_the_rest(String vip) throws Exception {
         assertThat(sni.reached(vip, hello("exact.a.test", 16_300)))
                 .as("more than its first window")
                 .isEqualTo("exact");
@@ -148,7 +148,7 @@ class SniTest {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void a_port_that_is_used_again_goes_where_its_new_name_says(String vip) throws Exception {
+    void a_reused_client_port_is_routed_by_its_new_server_name(String vip) throws Exception {
         for (String name : List.of("exact", "any", "any", "exact")) {
             try (Visit visit = Visit.open(sni.client, 20_000, vip, SniSite.PORT)) {
                 assertThat(visit.greet(hello(name + ".a.test", 0))).isEqualTo(name);
@@ -159,7 +159,7 @@ class SniTest {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void a_connection_is_listed_with_its_own_route_and_not_that_of_the_ports_last_one(String vip) throws Exception {
+    void a_connection_on_a_reused_client_port_is_listed_with_its_own_route(String vip) throws Exception {
         assertThat(routeOf(vip, hello("Exact.A.test.", 0))).contains("exact.a.test");
         assertThat(routeOf(vip, hello("a.test", 0))).isEmpty();
         assertThat(routeOf(vip, hello("other.a.test", 16_300))).contains("*.a.test");
@@ -176,14 +176,14 @@ class SniTest {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void no_byte_changes_on_a_way_that_loses_and_reorders(String vip) throws Exception {
+    void no_byte_is_corrupted_despite_packet_loss_and_reordering(String vip) throws Exception {
         overBadWay(vip, 16);
     }
 
     @Tag("slow")
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void no_byte_of_a_gigabyte_each_way_changes(String vip) throws Exception {
+    void no_byte_of_a_gigabyte_is_corrupted_despite_packet_loss_and_reordering(String vip) throws Exception {
         overBadWay(vip, 1024);
     }
 

@@ -41,20 +41,20 @@ class SynFloodTest {
 
     @ParameterizedTest
     @EnumSource(names = {"NAT", "FULL_NAT"})
-    void under_a_syn_flood_established_flows_live_and_new_connections_succeed(Mode mode) throws Exception {
+    void established_flows_survive_a_syn_flood_and_new_connections_succeed(Mode mode) throws Exception {
         flood(Settings.DEFAULT, mode);
     }
 
     @Test
     @Tag("slow")
-    void under_a_syn_flood_against_tables_for_a_million_established_flows_live_and_new_connections_succeed()
+    void a_table_for_a_million_connections_survives_a_syn_flood()
             throws Exception {
         flood(Settings.DEFAULT.withMaxConnections(1_000_000), Mode.NAT);
     }
 
     @Test
     @Tag("slow")
-    void forged_handshakes_in_direct_return_push_out_no_connection_of_either_mode() throws Exception {
+    void forged_handshakes_in_direct_return_evict_no_connection_of_either_mode() throws Exception {
         try (Site site = Site.twoArm(2, Frames.WHOLE)) {
             Host flooder = flooder(site);
             site.balancer().run("sysctl -qw net.ipv4.conf.all.accept_local=1"); // it is the servers' router too

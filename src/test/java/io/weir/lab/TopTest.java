@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class TopTest {
 
     @Test
-    void top_obeys_its_keys_and_leaves_the_terminal_as_it_was() {
+    void top_responds_to_keys_and_restores_the_terminal() {
         try (ControlSite control = ControlSite.start(1, "", "")) {
             String top = String.join(" ", control.weir().words("top", "--interval", "0.2"));
             String session = "stty rows 9 cols 60; echo; echo before $(stty -g); " + top

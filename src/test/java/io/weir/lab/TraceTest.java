@@ -62,7 +62,7 @@ class TraceTest {
 
     @Test
     @Order(4)
-    void a_trace_of_a_target_leaves_out_the_others() throws IOException {
+    void a_trace_filtered_by_target_omits_other_targets() throws IOException {
         Program trace = trace("--client", "192.0.2.13", "--target", "10.80.2.2", "-n", "6");
         for (int round = 0; round < 4; round++) {
             site.lab()
@@ -76,7 +76,7 @@ class TraceTest {
     @ParameterizedTest
     @ValueSource(strings = {"tc", "generic", "native"})
     @Order(1)
-    void trace_shows_both_sides_of_each_packet_and_wireshark_reads_them(String mode) throws IOException {
+    void trace_shows_each_packet_before_and_after_translation_in_a_file_that_wireshark_reads(String mode) throws IOException {
         weir.write(configuration(mode));
         console.post("reload", "");
         assertThat(console.get("interfaces").findValuesAsText("mode")).containsOnly(mode);
@@ -106,7 +106,7 @@ class TraceTest {
 
     @Test
     @Order(2)
-    void one_trace_runs_at_a_time_is_bounded_and_ends_when_its_reader_dies() {
+    void a_trace_is_exclusive_and_rate_limited_and_ends_when_its_reader_dies() {
         Program first = trace("--client", STRANGER);
         Path kept = site.lab().write("kept.pcapng", "earlier frames");
         Program.End second =
@@ -133,7 +133,7 @@ class TraceTest {
 
     @Test
     @Order(3)
-    void a_trace_of_what_is_not_there_is_refused_or_ends() {
+    void a_trace_is_refused_for_an_unknown_target_and_ends_when_its_proxy_is_removed() {
         assertThat(weir.start(List.of(), "trace", "--target", "10.9.9.9")
                         .end()
                         .errors()

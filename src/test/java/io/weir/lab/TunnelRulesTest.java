@@ -49,7 +49,7 @@ class TunnelRulesTest {
     }
 
     @Test
-    void only_the_nodes_reach_a_tunnel_and_a_second_run_replaces_the_rules() {
+    void only_the_nodes_can_send_to_a_tunnel_and_a_second_run_replaces_the_rules() {
         install("a.4");
         install("b-6");
         for (String tunnel : List.of(

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class WithoutNftTest {
 
     @Test
-    void exposed_backends_are_named_unless_the_kernel_has_a_chain_that_drops() {
+    void exposed_backends_are_reported_unless_a_firewall_chain_drops_packets() {
         try (Lab lab = new Lab()) {
             Host lb = lab.host("lb");
             lab.link(lb, "eth0", lab.host("client"), "eth0");

@@ -36,7 +36,7 @@ class CompletionTest {
             'weir drain --'                     | options
             'weir health -c '                   | options
             """)
-    void it_offers_what_the_node_has(String line, String offered) throws Exception {
+    void completion_offers_names_from_the_running_node(String line, String offered) throws Exception {
         Files.setPosixFilePermissions(
                 Files.writeString(directory.resolve("weir"), HEALTH), PosixFilePermissions.fromString("rwx------"));
         String script = """

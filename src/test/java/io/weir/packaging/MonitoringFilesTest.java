@@ -33,7 +33,7 @@ class MonitoringFilesTest {
     }
 
     @Test
-    void the_dashboard_asks_what_prometheus_understands(@TempDir Path directory) throws IOException {
+    void the_dashboard_queries_are_valid_promql(@TempDir Path directory) throws IOException {
         List<String> queries = queries();
         assertThat(queries).hasSizeGreaterThan(5);
         Path rules = directory.resolve("dashboard.yml");
@@ -48,7 +48,7 @@ class MonitoringFilesTest {
     }
 
     @Test
-    void both_use_metrics_that_exist() throws IOException {
+    void the_alerts_and_the_dashboard_use_only_existing_metrics() throws IOException {
         Set<String> documented = found("`(lb_\\w+)`", Files.readString(Path.of("docs/metrics.md")));
         assertThat(documented)
                 .containsAll(found("\\b(lb_\\w+)", Files.readString(RULES)))

@@ -48,13 +48,13 @@ class PackageFilesTest {
     @ParameterizedTest
     @CsvSource({"weir doc, doctor", "weir setup --vi, --vip", "weir check -c /etc/passw, files", "weir cluster d, diff"
     })
-    void verbs_options_and_files_are_completed(String typed, String offered) {
+    void commands_options_and_files_are_completed(String typed, String offered) {
         assertThat(Run.command("zsh", "-f", "-c", SYSTEM, "zsh", files.toString(), typed))
                 .isEqualTo(offered + "\n");
     }
 
     @Test
-    void the_manual_pages_name_the_files_and_point_to_nothing_that_they_lack() {
+    void the_manual_pages_list_the_files_and_have_no_broken_references() {
         assertThat(files.resolve("weir.8"))
                 .content()
                 .contains(".SH FILES", "/etc/weir/weir.edn", "127.0.0.1:8081", "/usr/share/doc/weir");

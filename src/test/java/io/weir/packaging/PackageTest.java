@@ -28,7 +28,7 @@ class PackageTest {
 
     @Test
     @Timeout(value = 15, unit = TimeUnit.MINUTES) // only ends a hang; beside other tests it takes eight
-    void a_bare_debian_serves_reloads_reboots_upgrades_and_is_bare_again() throws Exception {
+    void the_package_installs_serves_reloads_reboots_upgrades_and_purges_on_a_fresh_debian() throws Exception {
         // Each of the two keeps one processor busy.
         try (ExecutorService beside = Executors.newSingleThreadExecutor()) {
             Future<String> debian = beside.submit(() -> run("bash", "-ec", DEBIAN));

@@ -31,7 +31,7 @@ class AdoptionTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void datagrams_leave_an_unavailable_target_even_if_the_time_of_its_last_check_is_unknown(Family family) {
+    void an_adopted_udp_flow_leaves_an_unavailable_target_even_if_its_last_check_time_is_unknown(Family family) {
         run(family, story -> {
             long meaningless = story.path().tables().now() + 100L * Setup.HZ; // 0 looks like that for weeks
             assertThat(adopt(
@@ -50,7 +50,7 @@ class AdoptionTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_that_has_ended_here_meanwhile_does_not_return_and_a_later_one_of_its_port_does(Family family) {
+    void adoption_skips_a_flow_that_has_ended_here_but_accepts_a_later_flow_of_the_same_port(Family family) {
         run(family, story -> {
             story.handshake();
             story.path().tables().end(story.key(CLIENT, VIP, TCP));
@@ -66,7 +66,7 @@ class AdoptionTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_handshake_that_was_under_way_is_completed_and_no_time_is_told_of_it(Family family) {
+    void an_adopted_handshake_completes_without_reporting_a_latency(Family family) {
         run(family, story -> {
             story.node(Setup::withEvents);
             assertThat(adopt(story, TCP, State.SYN_SENT, order -> {})).isEqualTo(FlowCommandAbi.ORDER_DONE);
@@ -82,7 +82,7 @@ class AdoptionTest extends SurroundedTest {
     }
 
     @Test
-    void of_two_spliced_connections_of_one_port_the_later_one_stays_however_close_they_began() {
+    void of_two_spliced_connections_on_one_port_the_later_one_is_kept() {
         run(Family.V4, story -> {
             assertThat(adopt(story, TCP, State.ESTABLISHED, spliced(1, Setup.HZ / 4)))
                     .isEqualTo(FlowCommandAbi.ORDER_DONE);
@@ -93,7 +93,7 @@ class AdoptionTest extends SurroundedTest {
     }
 
     @Test
-    void a_spliced_connection_is_not_taken_for_one_that_began_with_it_and_has_ended() {
+    void a_spliced_connection_is_not_confused_with_an_ended_one_that_began_at_the_same_time() {
         run(Family.V4, story -> {
             assertThat(adopt(story, TCP, State.REPLACED, spliced(1, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);
             assertThat(adopt(story, TCP, State.ESTABLISHED, spliced(2, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);

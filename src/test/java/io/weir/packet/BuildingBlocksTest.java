@@ -75,7 +75,7 @@ class BuildingBlocksTest {
     }
 
     @Test
-    void a_rewrite_changes_both_ends_and_keeps_the_checksums_right() {
+    void a_rewrite_changes_source_and_destination_and_keeps_the_checksums_valid() {
         Role from = Role.CLIENT;
         Role to = Role.VIP;
         byte[] data = new byte[21];
@@ -94,7 +94,7 @@ class BuildingBlocksTest {
     }
 
     @Test
-    void an_event_leaves_a_record_alone_that_has_become_another_flows_since_the_lookup() {
+    void an_event_does_not_change_a_record_that_another_flow_has_reused_since_the_lookup() {
         for (int event = 0; event < 3; event++) {
             assertThat(change(1, event)).isEqualTo(CHANGED);
             assertThat(change(2, event)).isEqualTo(UNCHANGED);

@@ -79,7 +79,7 @@ class CallDepthTest {
     }
 
     @Test
-    void the_count_follows_static_and_global_functions_callbacks_and_pointers_to_the_stack() {
+    void the_stack_estimate_includes_static_and_global_functions_callbacks_and_stack_pointers() {
         byte[] object = Clang.object("""
                 #include <linux/bpf.h>
                 #include <bpf/bpf_helpers.h>

@@ -42,7 +42,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ClosedElsewhereTest extends SurroundedTest {
 
     @Test
-    void each_fin_each_rst_and_the_undoing_of_a_forged_rst_are_reported_once() {
+    void each_fin_each_rst_and_each_recovery_from_a_forged_rst_is_reported_once() {
         runReplicating(Family.V4, story -> {
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, RST));
@@ -109,7 +109,7 @@ class ClosedElsewhereTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_whose_last_packet_arrived_before_its_shadow_is_taken_over_and_probed(Family family) {
+    void a_flow_whose_last_packet_arrived_before_its_replica_is_taken_over_and_probed(Family family) {
         for (int last : new int[] {RST, FIN | ACK}) {
             runReplicating(family, story -> {
                 story.path()
@@ -127,7 +127,7 @@ class ClosedElsewhereTest extends SurroundedTest {
     }
 
     @Test
-    void an_answer_of_the_target_ends_the_probes_and_a_closed_flow_gets_none() {
+    void an_answer_from_the_target_stops_the_probes_and_a_closed_flow_is_not_probed() {
         runReplicating(Family.V4, story -> {
             report(story, peerFlow(story), 0);
             report(story, PeerFlows.flow(story.family(), OTHER_CLIENT, VIP, TARGET, TCP), RESET);
@@ -139,7 +139,7 @@ class ClosedElsewhereTest extends SurroundedTest {
     }
 
     @Test
-    void on_request_the_idle_flows_that_began_here_are_probed_too() {
+    void idle_local_flows_are_probed_too_on_request() {
         runReplicating(Family.V4, story -> {
             story.handshake();
             assertThat(probesAfterSilence(story)).isZero();

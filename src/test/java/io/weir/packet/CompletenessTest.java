@@ -80,7 +80,7 @@ class CompletenessTest {
             Map.entry(Reason.NO_TARGET_OF_FAMILY, ONLY_WHERE_PACKETS_COME_IN)));
 
     @Test
-    void every_reason_has_a_row_wherever_it_can_occur() {
+    void every_reason_has_a_test_row_for_each_hook_and_family_where_it_can_occur() {
         List<String> missing = new ArrayList<>();
         for (Reason reason : Reason.values()) {
             for (Family family : Family.values()) {
@@ -95,7 +95,7 @@ class CompletenessTest {
     }
 
     @Test
-    void what_is_said_to_be_impossible_has_no_row() {
+    void reasons_declared_impossible_have_no_test_row() {
         List<String> wrong = new ArrayList<>();
         for (Row row : Rows.all()) {
             for (Reason reason : row.reasons()) {
@@ -110,7 +110,7 @@ class CompletenessTest {
     }
 
     @Test
-    void sentences_are_told_once() {
+    void row_descriptions_are_unique() {
         assertThat(Rows.all().stream().map(Row::sentence)).doesNotHaveDuplicates();
     }
 

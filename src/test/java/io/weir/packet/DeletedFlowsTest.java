@@ -102,7 +102,7 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_syn_ack_leaves_this_host_because_a_peer_may_carry_the_next_connection_of_the_port(Family family) {
+    void a_syn_ack_is_forwarded_because_a_peer_may_own_the_next_connection_of_the_port(Family family) {
         run(family, story -> {
             story.handshake();
             delete(story);

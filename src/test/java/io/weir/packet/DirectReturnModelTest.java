@@ -54,7 +54,7 @@ class DirectReturnModelTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void the_outer_header_differs_from_flow_to_flow_and_never_within_one(Family family) {
+    void the_outer_header_differs_between_flows_and_is_constant_within_a_flow(Family family) {
         inHistory(
                 family,
                 history -> DirectWay.ALL.stream()

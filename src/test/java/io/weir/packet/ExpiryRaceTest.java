@@ -18,7 +18,7 @@ class ExpiryRaceTest {
     private static final int ROUNDS = 5_000;
 
     @Test
-    void a_flow_that_is_confirmed_anew_while_expiry_removes_its_place_is_there_and_counted() {
+    void a_flow_confirmed_while_expiry_frees_its_slot_is_kept_and_counted() {
         try (Surroundings surroundings = new Surroundings()) {
             surroundings.inside(() -> {
                 try (DataPath path = new DataPath(surroundings, Row.ROOMY)) {

@@ -39,7 +39,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_whose_time_is_up_vanishes_in_both_directions(Family family) {
+    void an_expired_flow_is_removed_in_both_directions(Family family) {
         run(family, story -> {
             story.node(Setup::withTotals);
             story.handshake();
@@ -59,7 +59,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_lives_while_one_side_speaks(Family family) {
+    void a_flow_does_not_expire_while_one_side_sends(Family family) {
         run(family, story -> {
             story.handshake();
             story.handshake(OTHER_CLIENT, VIP, TARGET);
@@ -93,7 +93,7 @@ class ExpiryTest extends SurroundedTest {
     }
 
     @Test
-    void with_direct_return_a_closed_flow_falls_silent_but_keeps_its_target_for_a_late_answer() {
+    void with_direct_return_a_closed_flow_becomes_silent_and_keeps_its_target_for_a_late_packet() {
         run(Family.V4, story -> {
             story.forwardBy(Modes.of(ServiceAbi.SERVICE_DSR));
             Stream.of(story.syn(CLIENT, VIP), story.tcp(CLIENT, VIP, ACK), story.tcp(CLIENT, VIP, FIN | ACK))
@@ -117,7 +117,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void silent_datagrams_have_ended_and_what_follows_is_a_new_connection_to_the_same_target(Family family) {
+    void a_packet_after_a_udp_timeout_starts_a_new_connection_to_the_same_target(Family family) {
         run(family, story -> {
             story.node(setup -> setup.withTotals().withEvents());
             story.exchange();
@@ -139,7 +139,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_silent_flow_that_its_target_resets_ends_like_any_other(Family family) {
+    void a_silent_flow_ends_when_its_target_resets_it(Family family) {
         run(family, story -> {
             story.handshake();
             story.later(Setup.ESTABLISHED_SECONDS + 1);
@@ -171,7 +171,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void silent_flows_make_room_when_the_table_fills(Family family) {
+    void silent_flows_are_evicted_when_the_table_fills(Family family) {
         run(family, story -> {
             story.handshake();
             story.later(Setup.ESTABLISHED_SECONDS + 1);
@@ -197,7 +197,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void closing_flows_go_early_and_replaced_ones_at_once_without_being_counted_twice(Family family) {
+    void closing_flows_expire_early_and_replaced_flows_immediately_and_each_is_counted_once(Family family) {
         run(family, story -> {
             story.handshake(OTHER_CLIENT, VIP, TARGET);
             Packet reset = story.tcp(TARGET, OTHER_CLIENT, RST);
@@ -223,7 +223,7 @@ class ExpiryTest extends SurroundedTest {
     /** Jiffies of 32 bits count 49 days at most, and half of that is the longest time between two of them. */
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_connection_stays_old_however_long_it_lives(Family family) {
+    void the_age_of_a_long_lived_connection_does_not_wrap_around(Family family) {
         run(family, story -> {
             story.handshake();
             story.path().objects().startExpiry();
@@ -241,7 +241,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void an_rst_of_the_client_takes_no_time_from_its_flow(Family family) {
+    void a_client_rst_does_not_shorten_the_timeout_of_its_flow(Family family) {
         run(family, story -> {
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, RST));
@@ -259,7 +259,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void expiry_rests_until_it_is_told_to_go_on(Family family) {
+    void paused_expiry_removes_nothing_until_it_is_resumed(Family family) {
         run(family, story -> {
             story.handshake();
             story.later(Setup.TCP_MEMORY_SECONDS + 1);
@@ -275,7 +275,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void expiry_believes_no_rest_of_more_than_a_minute(Family family) {
+    void expiry_ignores_a_pause_of_more_than_a_minute(Family family) {
         run(family, story -> {
             story.handshake();
             story.later(Setup.TCP_MEMORY_SECONDS + 1);
@@ -287,7 +287,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void in_a_crowded_table_an_rst_of_the_client_is_believed(Family family) {
+    void a_client_rst_is_trusted_when_the_table_is_nearly_full(Family family) {
         run(family, story -> {
             story.node(setup -> setup.withHighWatermark(2));
             story.handshake();
@@ -302,7 +302,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void datagrams_crowd_no_connection_out(Family family) {
+    void udp_flows_do_not_evict_tcp_connections(Family family) {
         run(family, story -> {
             story.node(setup -> setup.withHighWatermark(3));
             story.exchange();
@@ -344,7 +344,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_connection_that_is_half_open_for_want_of_proof_ends_with_the_established_and_failed_no_handshake(
+    void an_unverified_connection_has_the_established_timeout_and_is_not_counted_as_a_failed_handshake(
             Family family) {
         run(family, story -> {
             HandshakeRows.unproven(story);
@@ -391,7 +391,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_that_an_operator_ends_is_counted_once_and_its_client_is_told(Family family) {
+    void a_flow_deleted_by_an_operator_is_counted_once_and_its_client_is_reset(Family family) {
         run(family, story -> {
             story.node(setup -> setup.withTotals().withEvents());
             story.handshake();
@@ -426,7 +426,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_client_is_told_of_its_end_also_when_its_port_had_an_earlier_connection(Family family) {
+    void a_deleted_flow_resets_its_client_even_if_the_port_had_an_earlier_connection(Family family) {
         run(family, story -> {
             story.handshake();
             story.later(2);
@@ -453,7 +453,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void what_an_operator_has_ended_is_forgotten_when_the_table_fills(Family family) {
+    void deleted_flows_are_evicted_when_the_table_fills(Family family) {
         run(family, story -> {
             story.handshake();
             story.path().tables().end(story.key(CLIENT, VIP, TCP));

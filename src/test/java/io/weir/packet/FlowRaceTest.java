@@ -50,7 +50,7 @@ class FlowRaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void every_packet_that_is_sent_is_whole_and_goes_where_its_connection_does(Family family) {
+    void every_forwarded_packet_is_fully_rewritten_and_goes_to_the_target_of_its_connection(Family family) {
         System.out.println("flow race: seed " + seed);
         try (Surroundings surroundings = new Surroundings()) {
             surroundings.inside(() -> {
@@ -76,14 +76,14 @@ class FlowRaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void no_handshake_takes_the_place_of_another_while_there_is_room(Family family) {
+    void no_handshake_evicts_another_while_there_is_room(Family family) {
         int each = family == Family.V4 ? 15 : 7;
         assertThat(roundsByHandshakes(family, each, each)).isEqualTo(Map.of(2L * each, ROUNDS));
     }
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_syn_and_its_copy_on_another_processor_begin_one_handshake(Family family) {
+    void a_syn_and_its_duplicate_on_another_processor_create_one_handshake(Family family) {
         int each = family == Family.V4 ? 15 : 7;
         assertThat(roundsByHandshakes(family, each, 0)).isEqualTo(Map.of((long) each, ROUNDS));
     }

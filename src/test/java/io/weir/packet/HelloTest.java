@@ -42,7 +42,7 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void a_hello_may_be_cut_at_every_byte_and_come_in_either_order() {
+    void a_hello_can_be_split_at_any_byte_and_arrive_in_either_order() {
         times(1, random -> {
             for (byte[] hello : List.of(
                     ClientHello.ofLength(1800),
@@ -58,7 +58,7 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void a_proxy_header_may_be_cut_at_every_byte_and_come_in_either_order() {
+    void a_proxy_header_can_be_split_at_any_byte_and_arrive_in_either_order() {
         times(1, random -> {
             for (byte[] header : List.of(ProxyHeader.v1(), ProxyHeader.v2(20))) {
                 byte[] stream = ClientHello.join(header, ClientHello.of(Tenants.NAME));
@@ -72,7 +72,7 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void three_parts_may_come_again_overlap_and_overtake_each_other() {
+    void hello_segments_can_be_duplicated_overlapping_and_reordered() {
         times(500, random -> {
             byte[] hello = ofBrowser(random, 1216);
             assertThat(arrives(random, hello, shuffled(random, hello))).isIn(Outcome.ROUTED, Outcome.UNKNOWN_NAME);
@@ -80,7 +80,7 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void records_may_have_any_size() {
+    void tls_records_can_have_any_size() {
         times(1, random -> {
             byte[] message = ClientHello.message(ClientHello.filler(40), ClientHello.name("a.example.com"));
             for (int size = 1; size <= message.length; size++) {
@@ -91,7 +91,7 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void a_name_is_found_up_to_the_last_byte_that_is_kept() {
+    void a_server_name_is_found_up_to_the_last_buffered_byte() {
         byte[] empties = ClientHello.join(
                 Collections.nCopies(4300, ClientHello.filler(0)).toArray(byte[][]::new));
         List<byte[]> hellos = List.of(
@@ -110,7 +110,7 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void random_and_mutated_bytes_go_where_a_plain_parser_sends_them() {
+    void random_and_mutated_hellos_are_routed_like_the_reference_parser_routes_them() {
         Set<Outcome> seen = new HashSet<>();
         times(2000, random -> {
             byte[] bytes = mutated(random);
@@ -130,18 +130,18 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void connections_do_what_the_model_does_through_loss_copies_disorder_and_time() {
+    void connections_match_the_model_under_loss_duplication_reordering_and_delay() {
         times(200, this::histories);
     }
 
     @Test
     @Tag("slow")
-    void connections_do_what_the_model_does_in_many_more_histories() {
+    void connections_match_the_model_in_a_long_random_run() {
         times(5000, this::histories);
     }
 
     @Test
-    void no_byte_is_lost_unnoticed_between_a_client_and_the_answer_on_another_processor() {
+    void no_byte_is_lost_when_client_data_races_with_the_target_answer_on_another_processor() {
         times(5, random -> {
             path.forgetFlowsAlone();
             new BindingRace(path).run(random);
@@ -172,7 +172,7 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void in_a_full_table_the_oldest_hellos_give_way_and_each_is_counted() {
+    void the_oldest_hellos_are_evicted_from_a_full_table_and_counted() {
         times(1, random -> {
             int silent = 4 * Hellos.PLACES;
             holdPlaces(10_000, silent);
@@ -199,7 +199,7 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void a_client_whose_acknowledged_bytes_have_given_way_is_reset_unless_it_sends_them_again() {
+    void a_client_whose_acknowledged_bytes_were_evicted_is_reset_unless_it_sends_them_again() {
         times(1, random -> {
             Caller reading = new Caller(story);
             Caller calling = reading.next();
@@ -231,7 +231,7 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void a_cookie_is_good_for_its_own_ends_and_options_in_its_period_and_the_next() {
+    void a_syn_cookie_is_valid_only_for_its_addresses_and_options_and_for_two_periods() {
         times(1, random -> {
             Caller caller = new Caller(story);
             Caller late = caller.next();
@@ -256,7 +256,7 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void a_cookie_lasts_as_long_as_its_client_may_be_silent() {
+    void a_syn_cookie_stays_valid_for_the_whole_hello_timeout() {
         times(1, random -> {
             Caller caller = new Caller(story);
             path.hellos().configure(8 * 32_000, true); // eight usual periods

@@ -28,7 +28,7 @@ class LimitRaceTest extends SurroundedTest {
     private final AtomicInteger opened = new AtomicInteger();
 
     @Test
-    void a_flood_gets_its_burst_once() {
+    void a_flood_on_two_processors_gets_the_burst_allowance_only_once() {
         surroundings.inside(() -> {
             try (DataPath path = new DataPath(surroundings, Row.ROOMY);
                     ExecutorService second = Executors.newSingleThreadExecutor()) {

@@ -38,7 +38,7 @@ class PoolModelTest {
     private static final int CLIENTS = 16;
 
     @Test
-    void each_connection_goes_where_the_model_allows() {
+    void each_connection_goes_to_a_target_that_the_model_allows() {
         try (Surroundings surroundings = new Surroundings()) {
             surroundings.inside(() -> {
                 try (DataPath path = new DataPath(surroundings, Row.ROOMY)) {

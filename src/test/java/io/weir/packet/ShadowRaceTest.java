@@ -38,7 +38,7 @@ class ShadowRaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void all_is_counted_once_and_every_flow_is_whole(Family family) {
+    void flows_stay_consistent_and_are_counted_once_while_packets_race_with_replication(Family family) {
         System.out.println("shadow race: seed " + seed);
         try (Surroundings surroundings = new Surroundings()) {
             surroundings.inside(() -> {

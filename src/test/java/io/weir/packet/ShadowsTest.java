@@ -43,7 +43,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void flows_are_found_again_as_they_were_told_and_removed_by_their_owner_alone(Family family) {
+    void replicated_flows_are_read_back_unchanged_and_only_their_owner_can_remove_them(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             FlowRecord one = flow(story, CLIENT, VIP, TARGET);
             FlowRecord other = flow(story, OTHER_CLIENT, VIP, OTHER_TARGET);
@@ -70,7 +70,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_told_by_another_owner_is_that_ones_and_with_another_target_goes_there(Family family) {
+    void a_replicated_flow_takes_the_owner_and_target_of_its_latest_report(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             shadows.put(PEER, List.of(flow(story, CLIENT, VIP, TARGET)));
             shadows.put(OTHER_PEER, List.of(flow(story, CLIENT, VIP, TARGET)));
@@ -88,7 +88,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_is_handed_over_to_another_owner_as_it_stands_or_not_at_all(Family family) {
+    void a_replicated_flow_is_handed_over_to_another_owner_unchanged_or_not_at_all(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             FlowRecord flow = flow(story, CLIENT, VIP, TARGET);
             shadows.put(PEER, List.of(flow));
@@ -114,7 +114,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void the_same_ports_and_target_with_another_offset_are_another_connection(Family family) {
+    void a_flow_with_the_same_ports_and_target_but_another_sequence_offset_is_a_different_connection(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             FlowRecord plain = flow(story, CLIENT, VIP, TARGET);
             FlowRecord first = plain.withSplice(Optional.of(new Flow.Splice(0, 8)));
@@ -137,7 +137,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_that_had_a_packet_here_since_stays_this_nodes_own(Family family) {
+    void a_flow_with_a_more_recent_local_packet_stays_owned_by_this_node(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             story.handshake();
             FlowRecord flow = flow(story, CLIENT, VIP, TARGET);
@@ -154,7 +154,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void of_two_connections_of_one_client_port_to_different_targets_the_later_one_is_right(Family family) {
+    void the_later_of_two_connections_from_one_client_port_to_different_targets_wins(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             story.handshake();
             story.later(5);
@@ -170,7 +170,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void of_two_connections_of_one_client_port_that_peers_carry_the_later_one_is_right(Family family) {
+    void the_later_of_two_replicated_connections_from_one_client_port_wins(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             FlowRecord earlier = flow(story, CLIENT, VIP, OTHER_TARGET);
             FlowRecord later = PeerFlows.aged(flow(story, CLIENT, VIP, TARGET), Duration.ofSeconds(2));
@@ -189,7 +189,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_that_was_silent_here_is_given_up_to_a_peer_without_an_end(Family family) {
+    void a_locally_idle_flow_is_handed_to_a_peer_without_an_end_event(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             story.handshake();
             story.node(Setup::withEvents);
@@ -211,7 +211,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void without_room_for_the_peers_flow_this_nodes_own_is_not_given_up(Family family) {
+    void a_local_flow_is_kept_if_there_is_no_room_for_the_replica(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             story.node(setup -> setup.withBuckets(1));
             story.handshake();
@@ -227,7 +227,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_dead_owners_flows_become_this_nodes_own_with_their_whole_time_before_them(Family family) {
+    void flows_claimed_from_a_dead_peer_get_their_full_timeout(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             story.node(Setup::withEvents);
             shadows.put(
@@ -256,7 +256,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void what_is_carried_already_or_finds_no_room_is_not_claimed(Family family) {
+    void a_flow_is_not_claimed_if_it_is_already_local_or_the_table_is_full(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             shadows.put(PEER, List.of(flow(story, OTHER_CLIENT, VIP, TARGET)));
             story.node(setup -> setup.withFull(0));
@@ -276,7 +276,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void one_client_port_may_speak_to_many_vips(Family family) {
+    void one_client_port_can_have_flows_to_many_vips(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             List<FlowRecord> five = List.of(
                     flow(story, CLIENT, VIP, TARGET),
@@ -296,7 +296,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_full_table_refuses_and_takes_more_once_flows_have_become_this_nodes_own(Family family) {
+    void a_full_replica_table_refuses_flows_until_some_become_local(Family family) {
         runWithShadows(family, 200, (story, shadows) -> {
             List<FlowRecord> many = many(story, 200);
             FlowRecord last = flow(story, OTHER_CLIENT, VIP, TARGET);
@@ -318,7 +318,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void flows_of_targets_and_proxies_that_are_not_here_are_held_and_named(Family family) {
+    void flows_of_unknown_targets_and_proxies_are_stored_and_reported(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             FlowRecord stray = PeerFlows.flow(family, CLIENT, 1, VIP, Role.ROUTER.address(family), 8000, TCP);
             FlowRecord known = flow(story, OTHER_CLIENT, VIP, TARGET);

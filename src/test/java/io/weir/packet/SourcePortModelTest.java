@@ -71,7 +71,7 @@ class SourcePortModelTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_reply_reaches_the_one_client_that_has_its_port_and_no_open_connection_loses_a_port(Family family) {
+    void a_reply_reaches_only_the_client_that_owns_its_source_port_and_open_connections_keep_their_ports(Family family) {
         try (Surroundings surroundings = new Surroundings()) {
             surroundings.inside(() -> {
                 try (DataPath path = new DataPath(surroundings, STEPS)) {

@@ -33,7 +33,7 @@ class SourcePortRaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void no_two_connections_have_one_port_and_each_gets_only_its_own_replies(Family family) {
+    void no_two_connections_share_a_source_port_and_each_gets_only_its_own_replies(Family family) {
         try (Surroundings surroundings = new Surroundings()) {
             surroundings.inside(() -> {
                 try (DataPath path = new DataPath(surroundings, 2 * ROUNDS)) {

@@ -44,7 +44,7 @@ class WaitingTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_piece_that_comes_early_waits_for_the_first_one_and_follows_it(Family family) {
+    void an_early_fragment_waits_for_the_first_fragment_and_follows_it(Family family) {
         runWithQueue(family, story -> {
             List<Packet> pieces = story.udp(CLIENT, VIP, 1400).pieces(PIECE);
             List<Packet> expected = story.udp(CLIENT, VIP, 1400).toward(TARGET).pieces(PIECE);
@@ -66,7 +66,7 @@ class WaitingTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_datagram_whose_first_piece_does_not_come_is_not_waited_for_twice(Family family) {
+    void fragments_wait_only_once_for_a_first_fragment_that_never_arrives(Family family) {
         runWithQueue(family, story -> {
             List<Packet> pieces = story.udp(CLIENT, VIP, 1400).pieces(PIECE);
             TestRun.Result waiting = story.path().hand(Hook.INGRESS, Side.CLIENTS, frame(pieces, 1), 0);
@@ -93,7 +93,7 @@ class WaitingTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void only_so_many_pieces_wait_and_lost_ones_do_not_count_for_ever(Family family) {
+    void the_number_of_waiting_fragments_is_limited_and_lost_ones_free_their_slots(Family family) {
         runWithQueue(family, story -> {
             Packet datagram = story.udp(CLIENT, VIP, 1400);
             for (int i = 0; i < MOST; i++) {

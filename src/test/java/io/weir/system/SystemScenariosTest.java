@@ -75,7 +75,7 @@ class SystemScenariosTest {
     }
 
     @Test
-    void accidents_leave_the_rest_of_a_scenario_as_it_is() {
+    void adding_accidents_does_not_change_the_rest_of_a_scenario() {
         scenarios(50).forEach(scenario -> {
             Scenario plain = scenario.withoutAccidents();
             assertThat(plain.events()).hasSize(3).allMatch(event -> event.kind == Feature.Kind.EVENT);

@@ -18,7 +18,7 @@ class LeftoversTest {
     private static final long PATIENCE_SECONDS = 30;
 
     @Test
-    void what_a_killed_process_made_goes_and_what_a_living_one_has_stays() throws Exception {
+    void resources_of_a_killed_process_are_removed_and_those_of_a_running_process_are_kept() throws Exception {
         Process maker = new ProcessBuilder("sleep", "600").start();
         String dead = PREFIX + "-" + maker.pid();
         String living = Leftovers.ownName(PREFIX);

@@ -49,13 +49,13 @@ class ModelTest {
     private long evicted;
 
     @Test
-    void the_programs_do_what_the_model_does() {
+    void the_bpf_programs_match_the_model() {
         tellFor(Duration.ofSeconds(12));
     }
 
     @Test
     @Tag("slow")
-    void the_programs_do_what_the_model_does_for_five_minutes() {
+    void the_bpf_programs_match_the_model_for_five_minutes() {
         tellFor(Duration.ofMinutes(5));
     }
 
