@@ -28,7 +28,7 @@ record Addresses(int family, byte[] client, byte[] vip, byte[] target) {
         return family == 4;
     }
 
-    /** The same flows as their target sees them in full NAT, with source addresses in place of the clients'. */
+    /** These flows as their target sees them in full NAT, with translated source addresses. */
     Addresses translated() {
         return new Addresses(family, bytes(v4() ? "172.17.0.0" : "fd21::"), vip, target);
     }

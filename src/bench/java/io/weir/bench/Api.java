@@ -69,7 +69,9 @@ final class Api implements Part {
         }
     }
 
-    /** The cost of a packet that is counted under a reason, with and without clients that read these counters. */
+    /**
+     * Measures the cost of a packet that is counted under a reason, with and without clients that read the counters.
+     */
     private static boolean beside(Site site, Site.Lane lane, WeirProcess weir, Effort effort, Consumer<Row> rows)
             throws IOException {
         weir.pin(Core.of(1));
@@ -123,7 +125,7 @@ final class Api implements Part {
                 rates.stream().mapToDouble(Double::doubleValue).toArray());
     }
 
-    /** @return requests a second */
+    /** Runs the load and returns the requests per second. */
     private static double request(Site site, Site.Lane lane, String path, int seconds) {
         String told = site.in(lane.role(), "wrk -t1 -c4 -d" + seconds + " http://127.0.0.1:8081/api/v1/" + path);
         Matcher failed = FAILED.matcher(told);

@@ -35,7 +35,7 @@ final class Askers implements AutoCloseable {
         IntStream.range(0, CLIENTS).forEach(_ -> Thread.ofPlatform().daemon().start(() -> run(namespace, core)));
     }
 
-    /** @param wanted the path after /api/v1/; empty to stop */
+    /** @param wanted the path to request, relative to /api/v1/; empty to stop */
     void ask(Optional<String> wanted) {
         failure.get().ifPresent(failed -> {
             throw new IllegalStateException("a client of the admin API failed: " + failed, failed);

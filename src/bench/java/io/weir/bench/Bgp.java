@@ -11,7 +11,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Measures what several active nodes cost, and what clients notice when one of four goes. */
+/** Measures the cost of several active nodes, and what clients notice when one of four nodes leaves. */
 final class Bgp implements Part {
 
     private static final int CONNECTIONS = 10_000;
@@ -49,7 +49,8 @@ final class Bgp implements Part {
                 rows.accept(replication(cluster, client, nodes));
             }
             for (int connections :
-                    List.of(200, CONNECTIONS)) { // with many, the client itself may pause longer than the goal
+                    // with many connections, the client itself may pause longer than the goal
+                    List.of(200, CONNECTIONS)) {
                 client.hold(connections);
                 cluster.awaitSync(all);
                 rows.accept(pause("nothing happens, %,d connections".formatted(connections), client, () -> {}));
@@ -70,9 +71,9 @@ final class Bgp implements Part {
         }
     }
 
-    /** What the processes of all nodes spend for each new connection, without what they spend anyway. */
+    /** The CPU time of all node processes per new connection, without their idle load. */
     private static Row replication(RoutedCluster cluster, CheckingClient client, int nodes) {
-        Burst.of(cluster, client, RATE); // lets the compiler do its work
+        Burst.of(cluster, client, RATE); // warms up the JIT compiler
         double[] micros = new double[ROUNDS];
         for (int round = 0; round < ROUNDS; round++) {
             Burst idle = Burst.of(cluster, client, 0);
@@ -82,7 +83,7 @@ final class Bgp implements Part {
         return Row.of("%d nodes, %,d new connections/s".formatted(nodes, RATE), "µs a connection", "weir", micros);
     }
 
-    /** @param processors how many the nodes' processes kept busy */
+    /** @param processors the number of processors that the node processes kept busy */
     private record Burst(long nanos, long connections, double processors) {
 
         static Burst of(RoutedCluster cluster, CheckingClient client, int rate) {

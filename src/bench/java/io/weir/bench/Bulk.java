@@ -14,7 +14,7 @@ final class Bulk {
 
     private Bulk() {}
 
-    /** The received gigabits a second. */
+    /** The receive rate in gigabits per second. */
     static double gigabits(Site site, String address, int port, int seconds) {
         String line = "iperf3 -c " + address + " -p " + port + " -t " + seconds + " -J --connect-timeout 3000 || true";
         String said = "";

@@ -9,7 +9,8 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Measures with the driver of a real card in an emulated machine: Weir with native XDP and with TC, nftables, and plain routing; and direct server return beside IPVS.
+ * Measures with a real NIC driver in an emulated machine. Compares Weir with native XDP and with TC to nftables and
+ * plain routing, and direct server return to IPVS.
  */
 final class Cards implements Part {
 
@@ -49,8 +50,8 @@ final class Cards implements Part {
     }
 
     /**
-     * Runs the script. Its messages go to our standard error; its output lines are CONTENDER, packets a second, and nanoseconds a
-     * packet.
+     * Runs the script, whose messages go to our standard error. Each output line has a contender, packets per second
+     * and nanoseconds per packet.
      */
     private void measure(int rounds) throws IOException, InterruptedException {
         Path script = Path.of(System.getProperty("weir.root", "."), "src", "test", "kernels", "cards.sh");

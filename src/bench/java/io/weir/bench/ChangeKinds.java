@@ -138,7 +138,7 @@ final class ChangeKinds {
         return ConfigFile.parse("{:proxies " + edn + "}", "bench").proxies();
     }
 
-    /** The targets with the weights of a seed, except the last one, which is another target. */
+    /** The targets with weights from a seed, with the last target replaced by a different one. */
     private static String otherTarget(int seed) {
         return LargeConfig.targets(seed).replace("172.20.4.200", "172.20.8." + seed);
     }

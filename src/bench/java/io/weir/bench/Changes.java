@@ -18,12 +18,12 @@ final class Changes implements Part {
 
     private static final int CONNECTIONS = 100_000;
 
-    /** Warm-up changes of each kind, and measured changes for each round. */
+    /** The number of warm-up changes of each kind, and of measured changes per round. */
     private static final int WARM = 10;
 
     private static final int EACH = 6;
 
-    /** How often the maps are read during a change, and for how long at most. */
+    /** The interval and the timeout for polling the maps during a change. */
     private static final long LOOK_NANOS = 50_000;
 
     private static final long PATIENCE_NANOS = 10_000_000_000L;

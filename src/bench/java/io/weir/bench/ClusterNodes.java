@@ -23,8 +23,8 @@ final class ClusterNodes implements Part {
     private static final Detection FASTER = new Detection(Duration.ofMillis(500), Duration.ofMillis(250), 3, 3);
 
     /**
-     * The intervals until a node is declared dead: each of two nodes is pinged every second interval; then follow a ping, an
-     * indirect ping, and the suspicion time for three nodes.
+     * The number of ping intervals until a node is declared dead: two until it is pinged, one for the direct and
+     * indirect pings, and the suspicion time of a three-node cluster.
      */
     private static final int INTERVALS_TO_DEATH = 2 + 1 + 3 * 2;
 

@@ -4,8 +4,8 @@ import io.weir.dataplane.abi.Reason;
 import java.util.Optional;
 
 /**
- * The data path and the prototype, for so many connections. Each family has a data path of its own, whose table is as full as the
- * other's.
+ * The data path and the prototype, sized for a number of connections. Each address family has its own data path, and
+ * both tables are equally full.
  */
 final class Contenders implements AutoCloseable {
 
@@ -51,7 +51,7 @@ final class Contenders implements AutoCloseable {
         prototype.age();
     }
 
-    /** The table of a family, beside that of the prototype. */
+    /** The flow table of an address family, paired with the prototype's table. */
     FlowTable table(Addresses net) {
         return new FlowTable((net.v4() ? v4 : v6)::map, Optional.of(prototype.entries()));
     }

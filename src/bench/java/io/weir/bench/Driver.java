@@ -27,14 +27,13 @@ final class Driver implements AutoCloseable {
     }
 
     /**
-     * How many flows take a step before the first of them takes the next one. Each run has one interface and a fixed cost of
-     * milliseconds, so the number should be high; but hardly a bucket of the flow table may get more flows than it has room
-     * for.
+     * The number of flows that complete a step before the next step starts. Each run uses one interface and has a fixed
+     * cost of milliseconds, so the number should be high, but low enough that flow table buckets rarely overflow.
      */
     private static final int TOGETHER = 2048;
 
     /**
-     * @param answer follows each frame, of the same flow
+     * @param answer a reply that follows each frame of the same flow
      * @param interfaceIndex the interface on which the packets arrive, in the calling thread's namespace
      */
     record Step(Frame frame, Optional<Frame> answer, int interfaceIndex) {
@@ -88,9 +87,9 @@ final class Driver implements AutoCloseable {
     }
 
     /**
-     * Runs packets through a program and returns nanoseconds a packet.
+     * Runs packets through a program and returns the nanoseconds per packet.
      *
-     * @param action the expected return value; another one means that the program did not do what is to be measured
+     * @param action the expected return value; any other means that the wrong path was measured
      */
     double run(Plan wanted, int program, int packets, int action) {
         plan.set("mask", wanted.flows() - 1);
@@ -132,7 +131,7 @@ final class Driver implements AutoCloseable {
         return result.nanos();
     }
 
-    /** An answer in turn with its question arrives, and so leaves, by the clients' interface. */
+    /** A reply that alternates with its request arrives on the clients' interface, and so it also leaves there. */
     private static boolean isAsWanted(int action, int wanted) {
         return action == wanted || (wanted == XDP_REDIRECT && action == XDP_TX);
     }

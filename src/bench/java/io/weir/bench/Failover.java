@@ -23,7 +23,7 @@ final class Failover implements Part {
     private static final Duration WATCH = Duration.ofSeconds(6);
     private static final int NEW_EACH_SECOND = 50;
 
-    /** Each event leaves the pair as it was, but with the VIPs on the other node. */
+    /** Each event leaves the pair intact, with the VIPs on the other node. */
     private static final Map<Scenario, Blow> BLOWS = blows();
 
     private final FailoverOptions options;

@@ -136,7 +136,7 @@ final class FailoverRows {
         return withGoals(row, name -> Goal.atLeast(name, row.median(name), limit));
     }
 
-    /** Weir has the same goal in each mode. */
+    /** Adds the goals, which are the same for Weir in each mode. */
     private static Row withGoals(Row row, Function<String, Goal> goal) {
         List<Goal> goals = row.values().keySet().stream()
                 .filter(name -> name.startsWith(WEIR))

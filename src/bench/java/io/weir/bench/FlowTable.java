@@ -99,9 +99,9 @@ final class FlowTable implements AutoCloseable {
     /**
      * Adds established flows, last seen now.
      *
-     * @param target of all of them, or of the first if there are several
-     * @param targets to which they go in turn; 0: to one
-     * @param rest completes the record
+     * @param target the target of all flows, or the first of several targets
+     * @param targets the number of targets to use in round robin; 0 for a single target
+     * @param rest fills in the remaining fields of the record
      */
     void add(
             Addresses net,
@@ -139,7 +139,9 @@ final class FlowTable implements AutoCloseable {
         object.program("age_flows").run(TestRun.packet(new byte[Frame.BYTES]));
     }
 
-    /** The nanoseconds for a lookup of a random flow. If {@code really} is false, only the key is made. */
+    /**
+     * The nanoseconds per lookup of a random flow. If {@code really} is false, only the key is built, as a baseline.
+     */
     double look(Kind kind, Addresses net, int flows, int lookups, boolean really) {
         describe(net, WeirTables.TCP);
         walk.set("mask", flows - 1);

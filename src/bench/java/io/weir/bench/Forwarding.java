@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Measures how many packets a second one processor forwards: UDP packets of 60 bytes from a client through the load balancer to a
- * backend.
+ * Measures how many packets per second one processor forwards: UDP packets of 60 bytes from a client through the load
+ * balancer to a backend.
  */
 final class Forwarding implements Part {
 

@@ -17,7 +17,10 @@ final class Generator implements AutoCloseable {
 
     private static final int CHUNK = 1 << 14;
 
-    /** If others use the processor, one second of its time takes longer. It may take at most this many seconds. */
+    /**
+     * The limit in wall-clock seconds for one second of CPU time, which takes longer if other processes use the
+     * processor.
+     */
     private static final int PATIENCE = 6;
 
     private final BenchObject object = BenchObject.load("generator", "generate", "sink", "redirect", "pass");
@@ -25,8 +28,8 @@ final class Generator implements AutoCloseable {
     private final StructMemory plan = object.struct("plan", plans.value(0));
 
     /**
-     * @param sunk the frames that arrived at the end
-     * @param seconds of the processor's time
+     * @param sunk the number of frames that reached the receiver
+     * @param seconds the CPU time
      */
     record Burst(long sent, long sunk, double seconds) {
         double sunkPerSecond() {

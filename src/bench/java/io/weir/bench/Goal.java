@@ -5,9 +5,9 @@ import java.util.Locale;
 /**
  * A goal for a measured value.
  *
- * @param what the value's name, as in "weir / prototype"
+ * @param what the value's name, such as "weir / prototype"
  * @param value the measured value
- * @param atMost whether the limit is the highest allowed value, not the lowest
+ * @param atMost whether the limit is a maximum rather than a minimum
  */
 record Goal(String what, double value, boolean atMost, double limit) {
 

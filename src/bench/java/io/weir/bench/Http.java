@@ -25,7 +25,7 @@ final class Http implements Part {
     private static final String WEIR_TC = "weir TC";
     private static final String HAPROXY = "HAProxy";
 
-    /** The ports at which nginx expects plain HTTP, and a PROXY header before it. */
+    /** The ports on which nginx expects plain HTTP, and HTTP after a PROXY header. */
     static final int HTTP = 8080;
 
     static final int WITH_HEADER = 8081;

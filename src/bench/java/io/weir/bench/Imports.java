@@ -17,7 +17,10 @@ final class Imports implements Part {
 
     private static final int SERVERS = 10_000;
 
-    /** The lines of one program's service, which take its number, and those of a server, which take a name and an address. */
+    /**
+     * Format strings for one program's file: {@code head} takes the service's number, and {@code server} a name and an
+     * address.
+     */
     private record Dialect(String program, String head, String server, String tail) {}
 
     private static final List<Dialect> DIALECTS = List.of(

@@ -35,7 +35,7 @@ final class Load {
     /** The result of one run. */
     record Result(double perSecond, double medianMillis, double slowMillis, double cpuMicros) {}
 
-    /** @param options of wrk */
+    /** @param options the command line options of wrk */
     Result run(String address, int port, int seconds, String options) {
         long before = spent();
         String said = site.in(

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Measures what takes longer with more connections: a node that joins, and a list of them. */
+/** Measures operations whose time grows with the number of connections: a node joining, and listing connections. */
 final class ManyConnections implements Part {
 
     private static final String WEIR = "weir";

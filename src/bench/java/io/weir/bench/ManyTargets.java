@@ -11,7 +11,7 @@ import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Measures what it costs to look at a node, from a hundred checked targets to nearly all that the data path holds. */
+/** Measures the cost of querying a node, from a hundred health-checked targets up to nearly the data path's limit. */
 final class ManyTargets implements Part {
 
     private static final String WEIR = "weir";
@@ -20,7 +20,7 @@ final class ManyTargets implements Part {
     private static final int GROUP = 10;
     private static final String SCRAPE = "curl -sf http://127.0.0.1:9090/metrics";
 
-    /** What a node with a fixed heap of 128 MB takes for {@link #FEW} targets, measured in the same way. */
+    /** The memory of a node with a fixed heap of 128 MB and {@link #FEW} targets, measured in the same way. */
     private static final int FEW_MEGABYTES = 144;
 
     @Override
@@ -78,7 +78,7 @@ final class ManyTargets implements Part {
         }
     }
 
-    /** Times commands beside a node, and keeps the largest resident memory that it had after one. */
+    /** Times CLI commands, and records the node's largest resident memory after any of them. */
     private static final class Looks {
 
         private final Site site;
@@ -111,7 +111,7 @@ final class ManyTargets implements Part {
         }
     }
 
-    /** @param shift is added to the weight of each proxy's first target */
+    /** @param shift the amount added to the weight of each proxy's first target */
     private static String proxies(Site.Lane lane, int targets, int shift) {
         return IntStream.range(0, targets / GROUP)
                 .mapToObj(i ->

@@ -99,7 +99,7 @@ final class Memory implements Part {
             TimeUnit.SECONDS.sleep(1);
         }
         String counted = site.in(lane.role(), "curl -sf '" + API + "connections/count'");
-        // The table is filled in batches, so it has a few more.
+        // The table is filled in batches, so it can hold a few more flows than requested.
         if (Integer.parseInt(counted.replaceAll("\\D", "")) < FLOWS) {
             throw new IllegalStateException("the node sees fewer connections than were made: " + counted);
         }

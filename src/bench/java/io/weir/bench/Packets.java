@@ -19,7 +19,7 @@ final class Packets implements Part {
     /** New connections in a burst: few enough that the tables have room for all rounds. */
     private static final int OPENINGS = 10_000;
 
-    /** To a target whose window scale is 7, as is usual for Linux: its windows are converted. */
+    /** A splice to a target with Linux's usual window scale of 7, so that its windows must be converted. */
     private static final Flow.Splice SPLICE = new Flow.Splice(0x5eed_1e55, 8);
 
     private static final int XDP_PASS = 2;
@@ -153,7 +153,7 @@ final class Packets implements Part {
     enum Way {
         TO_TARGET("to the target"),
         TO_CLIENT("to the client"),
-        /** A packet and its answer, as most connections have them. */
+        /** A packet and its reply in alternation, as in most connections. */
         BOTH("both in turn");
 
         final String text;
@@ -206,7 +206,7 @@ final class Packets implements Part {
         contenders.requireOnly(Reason.NONE);
     }
 
-    /** Connections by server name, and connections with statistics, beside plain ones, in data paths that are alike in all else. */
+    /** Compares SNI connections and connections with statistics to plain ones, in otherwise identical data paths. */
     private void variants(Consumer<Row> rows, Turns turns, Driver driver, WeirTables.Wire wire, Addresses net) {
         int most = 1 << 17;
         int plainProgram = 1;

@@ -12,12 +12,12 @@ interface Part {
     /** Describes in one or two sentences for the report what is measured and how. */
     String method();
 
-    /** The programs that it needs. */
+    /** The external programs that this part needs. */
     default List<String> commands() {
         return List.of();
     }
 
-    /** Whether it runs only when it is named, because it takes minutes or boots machines. */
+    /** Whether this part runs only on request, because it takes minutes or boots machines. */
     default boolean byHand() {
         return false;
     }

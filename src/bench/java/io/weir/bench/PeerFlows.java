@@ -24,7 +24,7 @@ import java.util.function.Function;
 final class PeerFlows implements Part {
 
     private static final int SHADOWS = 1_000_000;
-    private static final int CONNECTIONS = 1 << 20; // not fewer
+    private static final int CONNECTIONS = 1 << 20; // a lower bound
 
     /** The most flows in one frame between nodes. */
     private static final int BATCH = 1024;
@@ -150,7 +150,7 @@ final class PeerFlows implements Part {
                 WeirTables with = WeirTables.withPeers(CONNECTIONS, wire);
                 ShadowTable shadows = with.shadows()) {
             put(shadows, net);
-            driver.goOnFrom(CONNECTIONS); // clients that no peer has flows of
+            driver.goOnFrom(CONNECTIONS); // use clients that have no replicated flows
             driver.install(PEERLESS, without.xdp());
             driver.install(PEERED, with.xdp());
             String family = net.v4() ? "v4" : "v6";

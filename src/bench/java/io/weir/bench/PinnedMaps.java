@@ -23,7 +23,7 @@ record PinnedMaps(Path root) {
                 .orElseThrow());
     }
 
-    /** All of them by name; the caller closes them. */
+    /** Opens all maps and returns them by name. The caller closes them. */
     Map<String, BpfMap> openAll() throws IOException {
         Map<String, BpfMap> maps = new HashMap<>();
         for (Path pin : all()) {

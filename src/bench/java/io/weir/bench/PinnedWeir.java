@@ -57,7 +57,7 @@ final class PinnedWeir implements AutoCloseable {
         return new PinnedMaps(pins).open(name);
     }
 
-    /** Megabytes of kernel memory by map, as the kernel says. */
+    /** The kernel memory of each map in megabytes, as the kernel reports it. */
     Map<String, Double> memory() throws IOException {
         Map<String, Double> megabytes = new TreeMap<>();
         for (Path pin : new PinnedMaps(pins).all()) {

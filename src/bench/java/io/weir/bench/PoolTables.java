@@ -22,7 +22,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.stream.IntStream;
 
-/** Gives the IPv4 listener of {@link WeirTables} eight targets, and one of the keys of a pool. */
+/** Gives the IPv4 listener of {@link WeirTables} eight targets and one pool option. */
 record PoolTables(WeirTables tables, Driver driver, int hz) {
 
     private static final Addresses NET = Addresses.V4;
@@ -31,7 +31,7 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
     private static final int SLOTS = 4096;
     private static final int STORED_SECONDS = 3600;
 
-    /** The keys, as a file has them. */
+    /** The pool options, as they are written in a configuration file. */
     enum Key {
         NONE("none", 0),
         ROUND_ROBIN("round robin", ServiceAbi.SERVICE_TURNS),
@@ -119,7 +119,7 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
                         .toList());
     }
 
-    /** Random networks of 256 addresses, none of which has a client. */
+    /** Denies random /24 networks that contain none of the clients. */
     private void deny(int prefixes, Arena arena) {
         MemorySegment key = PoolAbi.AccessKey.LAYOUT.allocate(arena);
         PoolAbi.AccessKey.FAMILY.set(key, NET.family());

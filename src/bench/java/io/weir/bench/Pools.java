@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** Measures what the keys of a pool cost a SYN, and what a refusal costs a client. */
+/** Measures the cost of each pool option per SYN, and the delay that a refusing target causes a client. */
 final class Pools implements Part {
 
     private static final int CONNECTIONS = 1 << 20;
@@ -85,7 +85,7 @@ final class Pools implements Part {
         }
     }
 
-    /** Nine of ten connections to the second proxy are refused first, so its median is one of those. */
+    /** Nine of ten connections to the second proxy are refused at first, so the median measures a refusal. */
     private static void refusals(Consumer<Row> rows) throws Exception {
         try (Site site = new Site()) {
             Site.Lane lane = site.lane("native");

@@ -92,7 +92,7 @@ final class ProbeLoad implements HealthProber.Sink {
 
     @Override
     public void result(ProxyTarget target, CheckResult result) {
-        if (counts) { // one call at a time
+        if (counts) { // calls are never concurrent
             Series series = results.computeIfAbsent(target, _ -> new Series(seconds));
             series.at[series.size++] = System.nanoTime();
             series.failures += result instanceof CheckResult.Passed ? 0 : 1;

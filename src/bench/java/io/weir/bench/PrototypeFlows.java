@@ -6,7 +6,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 
-/** Writes the flows of the benchmarks to the prototype's table, in batches. It knows IPv4 alone. */
+/** Writes the benchmarks' flows to the prototype's table in batches. The prototype supports only IPv4. */
 final class PrototypeFlows {
 
     private static final int BATCH = 65_536;

@@ -55,7 +55,7 @@ final class Report {
         note(part, rows);
     }
 
-    /** @param rows measured before it failed */
+    /** @param rows the rows that were measured before the failure */
     void fail(Part part, List<Row> rows, String why) {
         parts.add(Map.of(
                 "name", part.name(),
@@ -69,7 +69,7 @@ final class Report {
         rows.forEach(row -> row.goals().forEach(goal -> figures.add(new Figure(part.name(), row.name(), goal))));
     }
 
-    /** The results of all goals, one a line. */
+    /** The results of all goals, one per line. */
     String summary() {
         StringBuilder text = new StringBuilder("\nfigures\n");
         figures.forEach(figure -> text.append(String.format(

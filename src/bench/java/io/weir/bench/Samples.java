@@ -33,7 +33,7 @@ record Samples(double... values) {
     }
 
     /**
-     * Combines the samples with those of another contender, round by round. So conditions that both had in a round cancel out.
+     * Combines the samples with another contender's, round by round, so that conditions shared in a round cancel out.
      */
     Samples with(Samples other, DoubleBinaryOperator operation) {
         double[] result = new double[Math.min(values.length, other.values.length)];

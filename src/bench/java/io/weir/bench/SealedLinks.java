@@ -31,7 +31,7 @@ public final class SealedLinks {
 
     private SealedLinks() {}
 
-    /** Prints megabytes a second with large frames, and then thousands of small frames a second. */
+    /** Prints megabytes per second with large frames, and then thousands of small frames per second. */
     static List<String> inProcess(List<String> options, int seconds) throws IOException, InterruptedException {
         List<String> words = new ArrayList<>();
         words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());

@@ -5,8 +5,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * A client and a backend, with a lane for each contender between them. A lane is a load balancer's namespace with two cables. All
- * lanes exist at the same time, so contenders can be measured in turns without a restart.
+ * A client and a backend, with a lane for each contender between them. A lane is a load balancer's namespace with two
+ * cables. All lanes exist at the same time, so contenders can be measured alternately without a restart.
  */
 final class Site implements AutoCloseable {
 

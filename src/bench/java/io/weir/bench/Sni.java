@@ -24,7 +24,10 @@ final class Sni implements Part {
 
     private static final int CONNECTIONS = 64;
 
-    /** What a load balancer adds to a handshake is less than a shared machine's speed changes between two rounds. */
+    /**
+     * More rounds than usual, because a load balancer adds less to a handshake than a shared machine's speed varies
+     * between rounds.
+     */
     private static final int ROUNDS_FACTOR = 5;
 
     @Override
@@ -125,7 +128,8 @@ final class Sni implements Part {
         for (Hook hook : Hook.values()) {
             double weir = added.median(hook.byName());
             double haproxy = added.median(HAPROXY);
-            // No load balancer saves work: a difference that says so is noise, and must not reach a goal.
+            // A load balancer cannot save work, so a negative difference is noise and must not count as reaching the
+            // goal.
             added = weir > 0 && haproxy > 0
                     ? added.with(Goal.atMost(hook + " SNI / HAProxy", weir / haproxy, 0.4))
                     : added.noting(hook + ": too noisy to judge");
@@ -152,7 +156,7 @@ final class Sni implements Part {
         rows.accept(rounds.row("one at a time, " + Kind.FULL.text + ", p99", "ms", Result::slowMillis));
     }
 
-    /** The shortest of some pings from a load balancer's place to the backend. All lanes are alike. */
+    /** The shortest of several pings from a load balancer's namespace to the backend. All lanes are identical. */
     private static double roundTripMillis(Site site, Site.Lane lane) {
         return Double.parseDouble(site.in(
                 lane.role(),

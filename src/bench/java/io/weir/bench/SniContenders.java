@@ -14,8 +14,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Load balancers that route by server name, and the ways without names that they are compared with. Each has ten names. All but the
- * client's lead to a closed port, as the default does, so that a connection succeeds only if its name was read.
+ * Load balancers that route by server name, and the setups without SNI that they are compared with. Each has ten names.
+ * All other names and the default lead to a closed port, so a connection succeeds only if its name was read.
  */
 final class SniContenders {
 
@@ -54,7 +54,7 @@ final class SniContenders {
         }
     }
 
-    /** @param started receives each process, to close it */
+    /** @param started receives each started process, so that the caller can close it */
     SniContenders(Site site, Path files, Consumer<AutoCloseable> started) throws IOException {
         this.site = site;
         this.files = files;

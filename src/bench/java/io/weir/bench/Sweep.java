@@ -14,7 +14,7 @@ final class Sweep implements AutoCloseable {
 
     private static final int SLICES = 256;
 
-    /** So many that the rest of a slice does not matter. */
+    /** Enough rounds to make a partial last slice negligible. */
     private static final int ROUNDS = 8;
 
     private static final int MOST_RUNS = 100_000;
@@ -31,7 +31,7 @@ final class Sweep implements AutoCloseable {
         expiry = weir.map(MapShape.EXPIRY);
     }
 
-    /** The processor time in milliseconds to pass the whole table. */
+    /** The CPU time in milliseconds to scan the whole table. */
     double millis() {
         TestRun slices = TestRun.packet(new byte[64]).repeat(SLICES);
         long start = rounds();

@@ -104,13 +104,13 @@ final class Sync implements Part {
             while (!condition.getAsBoolean()) {
                 if (System.nanoTime() > deadline) {
                     throw new IllegalStateException(
-                            "waited in vain until " + what + ": " + one.status() + " " + two.status());
+                            "timed out waiting until " + what + ": " + one.status() + " " + two.status());
                 }
                 LockSupport.parkNanos(LOOK_NANOS);
             }
         }
 
-        /** New connections at this rate, each told when the reader looks next. */
+        /** Opens connections at this rate. Each is reported at the event reader's next poll. */
         void open(int perSecond, BooleanSupplier enough) {
             long pause = 1_000_000_000L / perSecond;
             long next = System.nanoTime();
@@ -200,7 +200,7 @@ final class Sync implements Part {
             try (Pair pair = new Pair(one, two)) {
                 pair.link();
                 pair.await("both are in sync", () -> pair.isTold(TWO, pair.one) && pair.isTold(ONE, pair.two));
-                pair.open(perSecond, until(Duration.ofSeconds(1))); // until it is compiled
+                pair.open(perSecond, until(Duration.ofSeconds(1))); // warms up the JIT compiler
                 long end = System.nanoTime()
                         + Duration.ofSeconds(10L * effort.loadSeconds()).toNanos();
                 pair.open(perSecond, () -> System.nanoTime() > end);

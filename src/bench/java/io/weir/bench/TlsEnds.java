@@ -24,7 +24,7 @@ final class TlsEnds {
     private final Site site;
     private final Path files;
 
-    /** What the ends do on a connection; named as in {@code talk.h}. */
+    /** What client and server do on a connection; the names are those of {@code talk.h}. */
     enum Kind {
         FULL("TLS 1.3, ECDSA"),
         RESUMED("TLS 1.2, resumed"),
@@ -41,8 +41,8 @@ final class TlsEnds {
     /**
      * What the client measured.
      *
-     * @param machineSeconds for which all processors together were at work
-     * @param slowMillis what 99 of 100 handshakes took at most
+     * @param machineSeconds the CPU time of all processors together
+     * @param slowMillis the 99th percentile of the handshake time
      */
     record Result(
             double seconds,
@@ -98,7 +98,7 @@ final class TlsEnds {
         return server;
     }
 
-    /** Runs the client. Fails if more than one connection of a hundred broke, because the figures would then be of something else. */
+    /** Runs the client. Fails if more than 1 % of the connections broke, because the figures would be misleading. */
     Result call(Kind kind, SniContenders.Contender contender, int connections, int millis) {
         String said = site.in(
                 Site.CLIENT,

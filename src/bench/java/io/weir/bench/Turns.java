@@ -5,7 +5,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Measures contenders in turns, round after round. An empty program is measured with each of them, and its time is subtracted.
+ * Measures contenders alternately, round after round. An empty program is measured with each of them, and its time is
+ * subtracted.
  */
 final class Turns {
 
@@ -20,7 +21,7 @@ final class Turns {
      * A contender's measurement.
      *
      * @param before runs before each burst and is not measured
-     * @param packets the size of a burst; 0 to find a number that takes the burst's time
+     * @param packets the size of a burst; 0 to choose a size that fills the burst's duration
      */
     record Turn(Driver.Plan plan, int program, Runnable before, int packets) {}
 

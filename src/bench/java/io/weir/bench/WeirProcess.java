@@ -24,11 +24,11 @@ final class WeirProcess implements AutoCloseable {
     private final double startSeconds;
 
     /**
-     * Starts it and waits until it forwards.
+     * Starts the node and waits until it forwards.
      *
-     * @param name the name of its pin path
-     * @param proxies EDN of the value of {@code :proxies}
-     * @param settings EDN of further keys in {@code :settings}
+     * @param name the name of the pin path
+     * @param proxies the value of {@code :proxies} as EDN
+     * @param settings additional keys of {@code :settings} as EDN
      */
     WeirProcess(Path namespace, String name, String proxies, String settings) {
         this.namespace = namespace;
@@ -66,7 +66,7 @@ final class WeirProcess implements AutoCloseable {
         return startSeconds;
     }
 
-    /** Waits until it may have the VIPs. */
+    /** Waits until the node is ready for the VIPs. */
     void awaitReady() {
         daemon.await(line -> line.contains("this host is ready for the VIPs"));
     }

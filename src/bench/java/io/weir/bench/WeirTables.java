@@ -44,7 +44,7 @@ final class WeirTables implements AutoCloseable {
     /** The slots of the group, as many as for 1,000 targets. */
     private static final int SLOTS = 65537;
 
-    /** The list of a group's members begins at the place of its first slot, divided by this. */
+    /** A group's member list starts at the index of its first slot divided by this number. */
     private static final int SLOTS_A_MEMBER = 16;
 
     /** The name of the listener. */
@@ -79,17 +79,17 @@ final class WeirTables implements AutoCloseable {
         this(connections, wire, TCP);
     }
 
-    /** @param protocol of the flows it installs */
+    /** @param protocol the protocol of the installed flows */
     WeirTables(int connections, Wire wire, int protocol) {
         this(new Sizes(connections), wire, protocol);
     }
 
-    /** The same with room for as many peers' flows as own flows. */
+    /** Tables with room for as many replicated flows as local flows. */
     static WeirTables withPeers(int connections, Wire wire) {
         return new WeirTables(new Sizes(connections, false, connections), wire, TCP);
     }
 
-    /** The same with the totals and events that {@code :stats-enabled} switches on. */
+    /** Tables with the totals and events that {@code :stats-enabled} switches on. */
     static WeirTables withStatistics(int connections, Wire wire) {
         return new WeirTables(new Sizes(connections, true), wire, TCP);
     }
@@ -107,7 +107,10 @@ final class WeirTables implements AutoCloseable {
         touch();
     }
 
-    /** Expiry has been everywhere after five seconds. Before that, the host of a virtual machine may still have to find the memory. */
+    /**
+     * Touches the whole table, as expiry does within five seconds. Otherwise a hypervisor may have to map the memory
+     * during the measurement.
+     */
     private void touch() {
         try (FlowTable table = new FlowTable(this::map, Optional.empty())) {
             table.age(Addresses.V4);
@@ -122,19 +125,19 @@ final class WeirTables implements AutoCloseable {
         return objects.map(name);
     }
 
-    /** @param proxies names by number */
+    /** @param proxies the proxy names by number */
     OwnFlows ownFlows(Map<Integer, String> proxies) {
         FlowCommands own = new FlowCommands(objects);
         orders.add(own);
         return OwnFlowTable.of(objects, own, wire.hz(), () -> proxies);
     }
 
-    /** The flows of peers, of the one listener. */
+    /** The table of replicated flows, for the single listener. */
     ShadowTable shadows() {
         return shadows(Map.of(0, PROXY));
     }
 
-    /** @param proxies names by number */
+    /** @param proxies the proxy names by number */
     ShadowTable shadows(Map<Integer, String> proxies) {
         return ShadowTable.of(objects, wire.hz(), () -> proxies);
     }
@@ -144,7 +147,7 @@ final class WeirTables implements AutoCloseable {
         installFlows(net, count, jiffies, Optional.empty());
     }
 
-    /** @param splice of each of them */
+    /** @param splice the splice of every flow, if any */
     void installFlows(Addresses net, int count, long jiffies, Optional<Flow.Splice> splice) {
         try (FlowTable table = new FlowTable(this::map, Optional.empty())) {
             writeHop(table.clientHop());
@@ -313,7 +316,7 @@ final class WeirTables implements AutoCloseable {
             }
             groups.writeLong(net.v4() ? 0 : 1, 0, (long) SLOTS << 32 | offset);
         }
-        // How many targets take new connections, how many only keep their datagrams, and which they are.
+        // Write the number of targets that accept new connections, the number that only keep UDP flows, and their list.
         try (MappedArray members = map(MapShape.MEMBERS).map()) {
             members.writeShorts(Math.ceilDiv(offset, SLOTS_A_MEMBER), (short) 1, (short) 0, (short) index);
         }

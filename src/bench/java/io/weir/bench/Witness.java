@@ -34,7 +34,7 @@ final class Witness implements AutoCloseable {
         return services.lookup(service(address), ServiceAbi.Service.LAYOUT.allocate(arena));
     }
 
-    /** The place of the slots of a service's default group. It differs after each change of the group. */
+    /** The offset of the slots of a service's default group. It changes with each change of the group. */
     long slots(String address) {
         return slices.readLong(2 * ServiceAbi.Service.GROUP.getInt(known(address)), 0);
     }

@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Command lines that run client and server with a higher priority than other processes, but never before keepalived, because they
- * stand for separate hosts. Each is its own process, because any thread of a JVM may have to wait for all others.
+ * Builds command lines that run the client and the server with a priority above other processes but below keepalived,
+ * because they simulate separate hosts. Each runs in its own JVM, because a JVM pause stops all threads.
  */
 final class Ahead {
 

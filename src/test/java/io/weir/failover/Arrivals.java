@@ -85,7 +85,7 @@ final class Arrivals implements AutoCloseable {
                 }
             }
         } catch (IOException closed) {
-            // nobody waits any more
+            // the reader was closed
         }
     }
 

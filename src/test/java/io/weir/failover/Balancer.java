@@ -5,7 +5,7 @@ import java.util.List;
 /** The load balancer on a host of the drill, without keepalived. */
 public interface Balancer extends AutoCloseable {
 
-    /** Starts it, also after it was killed, and waits until it forwards. */
+    /** Starts or restarts the load balancer, and waits until it forwards. */
     void start();
 
     /**
@@ -15,7 +15,7 @@ public interface Balancer extends AutoCloseable {
      */
     void awaitPeers(int alive);
 
-    /** Its running processes. */
+    /** The ids of the load balancer's processes. */
     List<Long> processes();
 
     /** Lines for keepalived's sync group that run when the VIPs arrive or leave; may be empty. */

@@ -57,7 +57,7 @@ public final class CheckingClient implements AutoCloseable {
         ask("mark");
     }
 
-    /** Tells the time of the event. Connections that were established before it are included. */
+    /** Records the time of the event. Connections established before that time are included in the results. */
     public void struck(Instant time) {
         ask("struck " + time);
     }

@@ -113,8 +113,8 @@ public final class Connections {
     }
 
     /**
-     * Opens what was due at the last turn of the wheel. The descriptors that a turn closes are free only after the next selection,
-     * and after a pause they are thousands.
+     * Opens the connections that were due at the wheel's last tick. Descriptors closed in a tick are free only after
+     * the next select, and after a pause there are thousands of them.
      */
     private void open(long last, long now) {
         for (int i = 0; i < AT_ONCE && !vacant.isEmpty(); i++) {
@@ -131,7 +131,7 @@ public final class Connections {
             Talk talk = talk(Kind.YOUNG, now);
             young.add(talk);
             survey.attempted(talk);
-            // From when it was due, so that at most YOUNG are open.
+            // Count the lifetime from the scheduled start, so that at most YOUNG connections are open.
             room.wheel().at(nextYoung + lifetime(), _ -> retire(talk));
         }
     }
@@ -186,10 +186,10 @@ public final class Connections {
         return order(() -> survey.struck(System.nanoTime() - time.until(Instant.now(), ChronoUnit.NANOS)));
     }
 
-    private Outcome survey(Duration watch, Duration patience) {
+    private Outcome survey(Duration watch, Duration timeout) {
         LockSupport.parkNanos(watch.toNanos());
         order(() -> survey.probe(room.wheel(), System.nanoTime()));
-        Until.within(patience, () -> !order(() -> survey.anyBehind(System.nanoTime())));
+        Until.within(timeout, () -> !order(() -> survey.anyBehind(System.nanoTime())));
         return order(() -> {
             Outcome outcome = survey.tell(System.nanoTime(), perSecond);
             survey.close();
@@ -199,9 +199,9 @@ public final class Connections {
         });
     }
 
-    private void await(String what, Duration patience, Callable<Boolean> condition) {
-        if (!Until.within(patience, () -> order(condition))) {
-            throw new IllegalStateException("waited in vain, " + patience.toSeconds() + " s, until " + what);
+    private void await(String what, Duration timeout, Callable<Boolean> condition) {
+        if (!Until.within(timeout, () -> order(condition))) {
+            throw new IllegalStateException("timed out after " + timeout.toSeconds() + " s waiting until " + what);
         }
     }
 

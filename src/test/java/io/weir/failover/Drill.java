@@ -36,8 +36,8 @@ public final class Drill implements AutoCloseable {
     private int burst;
 
     /**
-     * @param movedMillis until another node had the VIP; NaN if the VIP should stay
-     * @param lost how many packets were sent again
+     * @param movedMillis the time until another node had the VIP; NaN if the VIP should not move
+     * @param lost the number of retransmitted packets
      */
     public record Result(double movedMillis, long lost, Outcome outcome) {}
 
@@ -118,7 +118,7 @@ public final class Drill implements AutoCloseable {
     /**
      * Opens connections and waits until everything has settled.
      *
-     * @param before how many are opened in the last second before an event; at least as many as in other seconds
+     * @param before the number of connections opened in the last second before an event; at least the normal rate
      */
     public void fill(int connections, int each, int before) {
         client.hold(connections);
@@ -187,7 +187,7 @@ public final class Drill implements AutoCloseable {
         };
     }
 
-    /** Measures during an action after which the VIP should stay; its time is then NaN. */
+    /** Measures during an action that should not move the VIP. The result's move time is NaN. */
     public Result watch(Duration watch, Runnable what) {
         long before = Resent.forNeed(rack);
         mark();
@@ -216,7 +216,7 @@ public final class Drill implements AutoCloseable {
         return watch(watch, rack::gather);
     }
 
-    /** Kills or stops the load balancer's process on the master for this time. */
+    /** Kills or suspends the load balancer's process on the master for the given time. */
     public Silence silence(boolean dies, Duration length) {
         Node node = nodes.get(master);
         Silence silence = look(length, () -> node.signalBalancer(dies ? "KILL" : "STOP"));

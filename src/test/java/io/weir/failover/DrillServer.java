@@ -28,7 +28,7 @@ public final class DrillServer {
 
     private DrillServer() throws IOException {}
 
-    /** @param arguments ports */
+    /** @param arguments the ports to listen on */
     public static void main(String[] arguments) throws IOException {
         DrillServer server = new DrillServer();
         for (String port : arguments) {
@@ -179,7 +179,7 @@ public final class DrillServer {
             try {
                 client.close();
             } catch (IOException gone) {
-                // it is
+                // the channel is closed anyway
             }
         }
     }

@@ -26,7 +26,7 @@ final class Journal {
         }
     }
 
-    /** @param file is created with its directory if it does not exist */
+    /** @param file the log file, which is created with its directory if needed */
     Journal(Path file) {
         this.file = file.toAbsolutePath();
         try {

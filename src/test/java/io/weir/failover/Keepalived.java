@@ -25,8 +25,8 @@ public final class Keepalived implements AutoCloseable {
     private Optional<BackgroundProcess> daemon = Optional.empty();
 
     /**
-     * @param files a directory of this host
-     * @param configuration as {@link #example} makes it
+     * @param files a directory for this host's files
+     * @param configuration the text of keepalived.conf, see {@link #example}
      */
     public Keepalived(Rack rack, Place place, Path files, String configuration) {
         this.rack = rack;
@@ -125,7 +125,7 @@ public final class Keepalived implements AutoCloseable {
                 .orElse(List.of());
     }
 
-    /** Waits for a text in its log since the last start. */
+    /** Waits until keepalived has logged a text since its last start. */
     public void await(String words) {
         daemon.orElseThrow().await(line -> line.contains(words));
     }
@@ -135,7 +135,7 @@ public final class Keepalived implements AutoCloseable {
         return daemon.map(BackgroundProcess::said).orElse(List.of());
     }
 
-    /** Sends SIGTERM. keepalived tells its peer. */
+    /** Sends SIGTERM, on which keepalived notifies its peer. */
     public void stop() {
         daemon.ifPresent(BackgroundProcess::close);
         daemon = Optional.empty();

@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Records how late each processor ran a process with the highest priority. For any thread. */
+/** Records the scheduling delays of a highest-priority process on each processor. Thread-safe. */
 final class Lateness {
 
     private final List<List<Late>> byProcessor = new ArrayList<>();

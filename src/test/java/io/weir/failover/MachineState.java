@@ -8,13 +8,13 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Counters of the kernel about the load of the machine.
+ * The kernel's counters for the machine's load.
  *
  * @param load the text of /proc/loadavg
- * @param ticks the total of all processors
- * @param idle those without work
- * @param steal those that the hypervisor gave to other machines
- * @param waited how long the kernel's threads for packets (ksoftirqd) were ready but did not run, in nanoseconds
+ * @param ticks the total ticks of all processors
+ * @param idle the idle ticks
+ * @param steal the ticks that the hypervisor gave to other machines
+ * @param waited how long the ksoftirqd threads were runnable but did not run, in nanoseconds
  */
 public record MachineState(String load, long ticks, long idle, long steal, long waited) {
 
@@ -39,12 +39,12 @@ public record MachineState(String load, long ticks, long idle, long steal, long 
         }
     }
 
-    /** Percent. */
+    /** The percentage of time that the processors were busy until a later state. */
     public double busy(MachineState later) {
         return 100 - share(idle, later.idle, later);
     }
 
-    /** Percent. */
+    /** The percentage of time that the hypervisor took until a later state. */
     public double stolen(MachineState later) {
         return share(steal, later.steal, later);
     }

@@ -73,7 +73,10 @@ public final class NatBalancer implements Balancer {
 
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
-    /** Not all: connections open and close while they are counted. */
+    /**
+     * The share of connections that must be replicated. It is below 1 because connections open and close during the
+     * count.
+     */
     private static final double NEARLY_ALL = 0.99;
 
     private final Rack rack;

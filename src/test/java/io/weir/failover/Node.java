@@ -50,12 +50,12 @@ public final class Node implements AutoCloseable {
         return keepalived;
     }
 
-    /** {@code kill -9} of everything that is not the kernel; returns at once. */
+    /** Sends SIGKILL to all of the node's processes, and returns immediately. */
     public Instant kill() {
         return signal("KILL", processes());
     }
 
-    /** The same, and waits until all processes have ended. */
+    /** Kills all of the node's processes and waits until they have ended. */
     void end() {
         kill();
         processes()

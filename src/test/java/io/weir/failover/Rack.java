@@ -31,7 +31,7 @@ public final class Rack implements AutoCloseable {
 
     private static final String SWITCH = "switch";
 
-    /** Frames. */
+    /** The queue length in frames. */
     private static final int QUEUED = 8192;
 
     /** The number of client addresses in each family. */
@@ -134,9 +134,9 @@ public final class Rack implements AutoCloseable {
     }
 
     /**
-     * Connects a host to the switch like a real card. A card drops frames for other hosts, but a veth accepts everything that a
-     * switch floods. And a veth holds only 256 frames, so a queue is added for bursts: thousands of connections may send again at
-     * once while the other end is not scheduled for a few milliseconds.
+     * Connects a host to the switch like a real NIC. A NIC drops frames for other hosts, but a veth accepts everything
+     * that a switch floods. A veth also holds only 256 frames, so a queue is added for bursts: thousands of connections
+     * may retransmit at once while the other end is not scheduled for a few milliseconds.
      */
     private void plug(String role, String device, String bridge, String port, int group) {
         namespaces.connect(role, device, SWITCH, port);

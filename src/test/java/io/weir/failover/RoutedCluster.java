@@ -115,7 +115,7 @@ public final class RoutedCluster implements AutoCloseable {
         }
     }
 
-    /** Each host would have processors of its own, so the others' work must not delay BFD. */
+    /** Starts BIRD with a high priority. Real hosts have their own processors, so other work must not delay BFD. */
     private BackgroundProcess bird(String role, Path file) {
         Run.command("mkdir", "-p", home(role).toString());
         return BackgroundProcess.start(
@@ -145,7 +145,7 @@ public final class RoutedCluster implements AutoCloseable {
                 words(place, arguments).stream().map(word -> "'" + word + "'").collect(Collectors.joining(" ")));
     }
 
-    /** Runs a command with the node's file. It must succeed, and else its words are in the exception. */
+    /** Runs a weir command with the node's file. If it fails, the exception contains its output. */
     public String weir(Place place, String... arguments) {
         return run(
                 place,
@@ -179,7 +179,10 @@ public final class RoutedCluster implements AutoCloseable {
         birds.remove(place).close();
     }
 
-    /** Cuts the host's cables, ends its programs, and takes from it what a reboot takes. Returns when the cables were cut. */
+    /**
+     * Cuts the host's cables, ends its programs, and removes the state that a reboot would lose. Returns the time of
+     * the cut.
+     */
     public Instant powerOff(Place place) {
         Instant cut = rack.cut(place);
         kill(place);
@@ -237,11 +240,11 @@ public final class RoutedCluster implements AutoCloseable {
 
     private void await(String what, BooleanSupplier condition) {
         if (!Until.within(PATIENCE, condition)) {
-            throw new IllegalStateException(
-                    "waited in vain until " + what + "; the router has " + rack.in(Rack.ROUTER, "ip route; ip -6 route")
-                            + daemons.values().stream()
-                                    .flatMap(daemon -> daemon.said().stream())
-                                    .collect(Collectors.joining("\n")));
+            throw new IllegalStateException("timed out waiting until " + what + "; the router has "
+                    + rack.in(Rack.ROUTER, "ip route; ip -6 route")
+                    + daemons.values().stream()
+                            .flatMap(daemon -> daemon.said().stream())
+                            .collect(Collectors.joining("\n")));
         }
     }
 
@@ -250,6 +253,6 @@ public final class RoutedCluster implements AutoCloseable {
         Stream.of(daemons.values(), birds.values(), others).flatMap(Collection::stream).toList().parallelStream()
                 .forEach(BackgroundProcess::close);
         rack.close();
-        Leftovers.remove(Leftovers.ownName(rack.prefix())); // with the pins, which the next cluster would adopt
+        Leftovers.remove(Leftovers.ownName(rack.prefix())); // also removes the pins, which the next cluster would adopt
     }
 }

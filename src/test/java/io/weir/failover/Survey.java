@@ -107,7 +107,7 @@ final class Survey {
         return marked.values().stream().flatMap(List::stream).anyMatch(talk -> talk.isBehind(from(talk), now));
     }
 
-    /** The time since when data of the connection is expected. */
+    /** The time since which the connection has been waiting for data. */
     private long from(Talk talk) {
         return talk.kind() == Kind.IDLE || talk.kind() == Kind.YOUNG ? probed : since;
     }

@@ -162,7 +162,7 @@ final class Talk {
         try {
             channel.close();
         } catch (IOException gone) {
-            // it is
+            // the channel is closed anyway
         }
     }
 
@@ -175,7 +175,7 @@ final class Talk {
         longest = 0;
     }
 
-    /** Whether it got no data since this time, or an answer is late. */
+    /** Whether the connection has received no data since the given time, or an answer is late. */
     boolean isBehind(long since, long now) {
         if (ended) {
             return false;
@@ -200,7 +200,7 @@ final class Talk {
         return started;
     }
 
-    /** When it was established; 0 if it is not or never was. */
+    /** When the connection was established; 0 if it is not established. */
     long established() {
         return established;
     }
@@ -210,7 +210,7 @@ final class Talk {
         return longest;
     }
 
-    /** Why it broke; empty if it did not. */
+    /** Why the connection broke; empty if it did not. */
     Optional<String> failure() {
         return failure;
     }

@@ -107,7 +107,7 @@ public final class Vigil implements AutoCloseable {
                 taker.accept(line);
             }
         } catch (IOException closed) {
-            // nobody watches any more
+            // the reader was closed
         }
     }
 
@@ -159,7 +159,7 @@ public final class Vigil implements AutoCloseable {
         return MoveCause.of(around(time).toList());
     }
 
-    /** All observations around this time, one a line. */
+    /** All observations around the given time, one per line. */
     public Collection<String> story(Instant time) {
         return around(time).toList();
     }

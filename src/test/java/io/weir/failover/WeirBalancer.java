@@ -45,12 +45,12 @@ public final class WeirBalancer implements Balancer {
         this(rack, place, files, UnaryOperator.identity());
     }
 
-    /** In full NAT. The source addresses are those that move with the VIPs on the backends' side. */
+    /** A balancer in full NAT. Its source addresses are the backend-side addresses that move with the VIPs. */
     public static WeirBalancer inFullNat(Rack rack, Place place, Path files) {
         return new WeirBalancer(rack, place, files, WeirBalancer::fullNat);
     }
 
-    /** The same, and every connection takes an SNI route to the backends' other port. */
+    /** Like {@link #inFullNat}, but every connection takes an SNI route to the backends' other port. */
     public static WeirBalancer byName(Rack rack, Place place, Path files) {
         return new WeirBalancer(
                 rack,
@@ -139,7 +139,7 @@ public final class WeirBalancer implements Balancer {
         return metric("lb_promoted_connections_total");
     }
 
-    /** The number of peers' flows that it holds ready. */
+    /** The number of flows that peers have replicated to this node. */
     public long held() {
         return metric("lb_cluster_conntrack_sync");
     }
@@ -160,9 +160,9 @@ public final class WeirBalancer implements Balancer {
 
     private void await(String what, BooleanSupplier condition) {
         if (!Until.within(PATIENCE, condition)) {
-            throw new IllegalStateException(
-                    place.role() + ": waited in vain, " + PATIENCE.toSeconds() + " s, until " + what + "; it says: "
-                            + metrics().stream().filter(CLUSTER.asPredicate()).toList());
+            throw new IllegalStateException(place.role() + ": timed out after " + PATIENCE.toSeconds()
+                    + " s waiting until " + what + "; status: "
+                    + metrics().stream().filter(CLUSTER.asPredicate()).toList());
         }
     }
 
@@ -194,10 +194,10 @@ public final class WeirBalancer implements Balancer {
         return command("detach", options);
     }
 
-    /** Runs a verb with the node's file, and returns the exit code. */
-    public int command(String verb, String... options) {
+    /** Runs a weir command with the node's file, and returns the exit code. */
+    public int command(String subcommand, String... options) {
         List<String> words = new ArrayList<>(List.of("nsenter", "--net=" + rack.path(place.role()), "--"));
-        words.addAll(BuiltProgram.words(verb, "-c", file.toString()));
+        words.addAll(BuiltProgram.words(subcommand, "-c", file.toString()));
         words.addAll(List.of(options));
         return Run.status(words.toArray(String[]::new));
     }

@@ -21,7 +21,7 @@ final class Wheel {
         }
     }
 
-    /** @param work gets the time; due within the next 40 s */
+    /** Schedules work for a time within the next 40 s. The work receives the current time. */
     void at(long time, LongConsumer work) {
         long due = Math.clamp(time / TICK, tick + 1, tick + SLOTS - 1);
         slots.get((int) (due % SLOTS)).add(work);

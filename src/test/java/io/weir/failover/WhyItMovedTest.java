@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What the soak reads to tell why a VIP moved. */
+/** Tests the parsers with which the soak test finds out why a VIP moved. */
 class WhyItMovedTest {
 
     private static final Instant START = Instant.ofEpochSecond(1_795_692_425L);

@@ -16,21 +16,21 @@ public final class Await {
 
     private Await() {}
 
-    /** @param what completes "waited in vain until …" */
+    /** @param what the condition in words, for the failure message */
     public static void until(String what, BooleanSupplier condition) {
         until(what, LONG, condition);
     }
 
-    static void until(String what, Duration patience, BooleanSupplier condition) {
-        present(what, patience, () -> condition.getAsBoolean() ? Optional.of(true) : Optional.empty());
+    static void until(String what, Duration timeout, BooleanSupplier condition) {
+        present(what, timeout, () -> condition.getAsBoolean() ? Optional.of(true) : Optional.empty());
     }
 
     /** Waits for a value and returns it. */
-    static <T> T present(String what, Duration patience, Supplier<Optional<T>> wanted) {
-        return present(() -> what, patience, wanted);
+    static <T> T present(String what, Duration timeout, Supplier<Optional<T>> wanted) {
+        return present(() -> what, timeout, wanted);
     }
 
-    static <T> T present(Supplier<String> what, Duration patience, Supplier<Optional<T>> wanted) {
+    static <T> T present(Supplier<String> what, Duration timeout, Supplier<Optional<T>> wanted) {
         long began = System.nanoTime();
         while (true) {
             Optional<T> found = wanted.get();
@@ -38,10 +38,10 @@ public final class Await {
                 return found.get();
             }
             long waited = System.nanoTime() - began;
-            if (waited > patience.toNanos()) {
-                throw new AssertionError("waited in vain, " + patience.toSeconds() + " s, until " + what.get());
+            if (waited > timeout.toNanos()) {
+                throw new AssertionError("timed out after " + timeout.toSeconds() + " s waiting until " + what.get());
             }
-            // A look often starts a process, which takes the processor from what is awaited.
+            // Polling often starts a process, which takes CPU time from the awaited work, so back off.
             LockSupport.parkNanos(Math.clamp(waited / 8, SHORTEST_PAUSE_NANOS, LONGEST_PAUSE_NANOS));
         }
     }

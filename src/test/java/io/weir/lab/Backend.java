@@ -121,7 +121,7 @@ final class Backend implements AutoCloseable {
         return literal(address.getAddress()) + " " + address.getPort();
     }
 
-    /** Without the zone, in the same form as {@link Conversation} writes addresses. */
+    /** Formats an address without its zone, as {@link Conversation} does. */
     static String literal(InetAddress address) {
         return address.getHostAddress().replaceFirst("%.*", "");
     }

@@ -82,8 +82,7 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void a_joining_node_gets_no_traffic_until_it_has_the_connections_of_a_peer_that_just_died()
-            throws Exception {
+    void a_joining_node_gets_no_traffic_until_it_has_the_connections_of_a_peer_that_just_died() throws Exception {
         try (RoutedCluster cluster = started("dsr", 3, ONE, TWO);
                 CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
             drain(cluster, TWO);
@@ -100,7 +99,7 @@ class BgpTest {
             throws Exception {
         try (RoutedCluster cluster = started("dsr", 4, ONE, TWO, THREE);
                 CheckingClient client = holding(cluster, 10_000, ONE, TWO, THREE)) {
-            // With another size the node copies its flows into new tables, as another version does.
+            // A different table size makes the node copy its flows into new tables, as an upgrade does.
             cluster.edit(
                     TWO,
                     text -> text.replace(":health-check-enabled", ":max-connections 150000 :health-check-enabled"));
@@ -122,8 +121,7 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void full_NAT_connections_survive_route_changes_unless_the_node_with_their_source_address_dies()
-            throws Exception {
+    void full_NAT_connections_survive_route_changes_unless_the_node_with_their_source_address_dies() throws Exception {
         try (RoutedCluster cluster = started("full-nat", 3, ONE, TWO);
                 CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
             long ofOne = cluster.rack()
@@ -146,7 +144,7 @@ class BgpTest {
             Outcome outcome = client.survey(WATCH, Duration.ofSeconds(5));
             assertThat(outcome.survivors())
                     .isBetween(1L, CONNECTIONS - 1L)
-                    .isCloseTo(CONNECTIONS - ofOne, within(4L)); // checks were listed too
+                    .isCloseTo(CONNECTIONS - ofOne, within(4L)); // the listing also included health checks
             Proof.say(
                     "full NAT: all live through a join and a standby; %d of %d outlive a node that began %d",
                     outcome.survivors(), outcome.total(), ofOne);

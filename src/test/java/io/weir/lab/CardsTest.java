@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
- * Tests the drivers of real cards instead of veth, in a guest with Debian's kernel. {@code cards.sh} can test more arrangements
+ * Tests real NIC drivers instead of veth, in a guest with Debian's kernel. {@code cards.sh} can test more arrangements
  * by hand.
  */
 @LabTest

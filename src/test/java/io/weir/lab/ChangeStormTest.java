@@ -48,7 +48,9 @@ class ChangeStormTest {
     private static final int PATIENCE_MS = 10_000;
     private static final int FIRST_CLIENT_PORT = 10_000;
 
-    /** So few ports that a port is used again for another listener while the data path still has its last flow. */
+    /**
+     * Few client ports, so that a port is reused for another listener while the data path still has its previous flow.
+     */
     private static final int CLIENT_PORTS = 2_000;
 
     @Test

@@ -41,7 +41,7 @@ class CircuitTest {
             }
         };
 
-        /** @return ends the failure when it is closed */
+        /** Starts the failure. Closing the result ends it. */
         abstract AutoCloseable begin(Site site);
     }
 

@@ -243,8 +243,8 @@ class ClusterLabTest {
     }
 
     /**
-     * Whether the nodes are in sync, and each of two connections is replicated to the node that does not carry it. The answers to
-     * endpoint probes can move an idle connection to the node that has the traffic.
+     * Whether the nodes are in sync, and each of two connections is replicated to the node that does not own it.
+     * Answers to endpoint probes can move an idle connection to the node that has the traffic.
      */
     private static boolean haveBothConnections() {
         JsonNode first = get(1, "cluster/sync");
@@ -315,7 +315,7 @@ class ClusterLabTest {
         }
     }
 
-    /** The first node is alive again, and the second one has the VIP. */
+    /** At the start of this test, the first node runs again and the second node has the VIP. */
     @Test
     @Order(6)
     @Tag("slow")

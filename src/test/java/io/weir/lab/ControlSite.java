@@ -11,7 +11,7 @@ import java.util.stream.IntStream;
 /** A two-arm {@link Site} with a running node, which has the admin API and one proxy, {@code web}, with equal weights. */
 final class ControlSite implements AutoCloseable {
 
-    private static final int PATIENCE_MS = 300;
+    private static final int TIMEOUT_MS = 300;
 
     /** The result of a connection that no server answered. */
     static final String NOBODY = "nobody";
@@ -25,8 +25,10 @@ final class ControlSite implements AutoCloseable {
     }
 
     /**
-     * @param proxy more keys of the proxy, as EDN
-     * @param settings more settings
+     * Starts a site and its node.
+     *
+     * @param proxy additional keys of the proxy, as EDN
+     * @param settings additional settings, as EDN
      */
     static ControlSite start(int servers, String proxy, String settings) {
         ControlSite control = with(servers);
@@ -83,7 +85,7 @@ final class ControlSite implements AutoCloseable {
     /** Opens a connection and returns the name of the server that answered. */
     String ask() {
         try (Conversation conversation = Conversation.tcp(
-                site.client(), new InetSocketAddress(0).getAddress(), Site.VIP_V4, Site.PORT, PATIENCE_MS)) {
+                site.client(), new InetSocketAddress(0).getAddress(), Site.VIP_V4, Site.PORT, TIMEOUT_MS)) {
             return conversation.ask();
         } catch (IOException unanswered) {
             return NOBODY;

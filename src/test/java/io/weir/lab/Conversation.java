@@ -29,7 +29,7 @@ abstract sealed class Conversation implements AutoCloseable {
         return tcp(from, new InetSocketAddress(local, 0), to, port, patienceMs);
     }
 
-    /** @param local an address and a port of the host; zero is any */
+    /** @param local the local address and port to bind to; zero means any */
     static Conversation tcp(Host from, InetSocketAddress local, String to, int port, int patienceMs)
             throws IOException {
         SocketChannel channel = from.in(SocketChannel::open);
@@ -75,7 +75,7 @@ abstract sealed class Conversation implements AutoCloseable {
         return seen.server();
     }
 
-    /** The server's name, and whom it takes for its client. */
+    /** The server's name, and the client address that the server sees. */
     record Seen(String server, InetSocketAddress client) {
 
         String address() {
@@ -173,7 +173,7 @@ abstract sealed class Conversation implements AutoCloseable {
                     } while (!answer.endsWith(" " + question));
                     return answer;
                 } catch (SocketTimeoutException lost) {
-                    // once more
+                    // timed out, so send the question again
                 }
             }
             throw new IOException("no answer to " + TRIES + " datagrams");

@@ -6,7 +6,7 @@ import io.weir.testing.LabTest;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The command line while the file of a running node is of no use. */
+/** Tests CLI commands while the configuration file of a running node is invalid. */
 @LabTest
 class DamagedFileLabTest {
 

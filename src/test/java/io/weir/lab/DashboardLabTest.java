@@ -35,8 +35,7 @@ class DashboardLabTest {
     }
 
     @Test
-    void the_dashboard_shows_live_rates_a_pending_drain_and_a_failed_server()
-            throws IOException {
+    void the_dashboard_shows_live_rates_a_pending_drain_and_a_failed_server() throws IOException {
         try (ControlSite control = ControlSite.start(2, "", HEALTH);
                 Browser browser = Browser.open(new On(control.site().balancer()));
                 Crowding _ = new Crowding(control)) {
@@ -97,7 +96,8 @@ class DashboardLabTest {
                 while (!ended) {
                     control.ask(8);
                     LockSupport.parkNanos(
-                            PAUSE_NANOS); // the test is about the page, so a limit of this machine does not matter
+                            // this test checks the page, so a connection that fails on a busy machine does not matter
+                            PAUSE_NANOS);
                 }
             });
         }

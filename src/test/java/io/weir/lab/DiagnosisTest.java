@@ -337,7 +337,7 @@ class DiagnosisTest {
         Files.writeString(site.lab().file("vrrp"), "INSTANCE \"clients\" MASTER 100\n", StandardOpenOption.WRITE);
     }
 
-    /** One datagram from each of so many ports. */
+    /** Sends one datagram from each of the given number of client ports. */
     private static void flood(int ports) {
         site.client().in(() -> {
             for (int port = 2000; port < 2000 + ports; port++) {
@@ -363,7 +363,7 @@ class DiagnosisTest {
         return console.get("'explain?client=" + client + "&vip=192.0.2.80:" + port + "'");
     }
 
-    /** Without those that other tests let fail. */
+    /** The failure counts, without those of the proxies that other tests use. */
     private static List<String> counts() {
         return counts("(?!flooded|unseen).*");
     }

@@ -13,7 +13,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Which of two servers gets a connection in direct server return, where the node counts without seeing an answer. */
+/**
+ * Tests load balancing in direct server return, where the node counts connections without seeing the servers' replies.
+ */
 @LabTest
 class DirectReturnChoiceTest {
 

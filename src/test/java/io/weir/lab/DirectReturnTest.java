@@ -85,7 +85,8 @@ class DirectReturnTest {
                     .forEach(server -> server.run(script.substring(0, script.indexOf("# The same at each boot"))));
         }
         office.far.run(TunnelEnd.command("eth0", office.lab.file("unwrap.o")));
-        for (String vip : Office.VIP.both()) { // a datagram is answered from the address that its socket has
+        // bind to the VIP, because a UDP reply uses the socket's address as its source
+        for (String vip : Office.VIP.both()) {
             Backend.start(office.near, "near", new InetSocketAddress(vip, BY_MAC));
             TUNNELS.forEach(tunnel -> Backend.start(office.far, "far", new InetSocketAddress(vip, tunnel.port())));
         }
@@ -196,7 +197,7 @@ class DirectReturnTest {
                 .toList();
     }
 
-    /** The health of each proxy's target, followed by all that is known of it. */
+    /** For each proxy, the health status of its target followed by the target's JSON. */
     private static Map<String, String> health() {
         Map<String, String> health = new HashMap<>();
         office.api("health")

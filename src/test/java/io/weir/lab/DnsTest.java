@@ -19,7 +19,7 @@ import org.xbill.DNS.Flags;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.Rcode;
 
-/** The name lookups in their own process, with dnsmasq as the only DNS server of the host. */
+/** Tests name resolution in a separate process, with dnsmasq as the host's only DNS server. */
 @LabTest
 class DnsTest {
 
@@ -129,7 +129,7 @@ class DnsTest {
                     }
                 }
             } catch (IOException closed) {
-                // the test has seen enough
+                // the socket was closed at the end of the test
             }
         }
 

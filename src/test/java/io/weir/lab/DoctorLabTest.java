@@ -26,7 +26,7 @@ class DoctorLabTest {
             lab.link(lb, "eth1", lab.host("client"), "eth0");
             lb.address("eth0", "10.0.0.251/24");
             web.address("eth0", "10.0.0.1/24");
-            web.address("eth0", "10.0.0.80/32"); // it stands in for the master
+            web.address("eth0", "10.0.0.80/32"); // this server has the VIP, to simulate the master
             lab.closes(Backend.start(web, "web", 80));
             lb.run("chmod 600 " + lab.write("keyring", KEY));
             Weir weir = new Weir(lb, "lb");
@@ -37,7 +37,7 @@ class DoctorLabTest {
                     () -> VipWatch.lastKnown(RuntimeFile.ROLES.of(weir.pins())).get("clients")
                             instanceof VipRole.Backup);
 
-            // The node stands in for its peer, too.
+            // The node lists itself as a seed, to simulate a peer.
             String seeds = "\"10.0.0.251:7946\"";
             String file = lab.write("asked.edn", configuration(lab, weir, "10.0.0.80", seeds))
                     .toString();
@@ -102,7 +102,10 @@ class DoctorLabTest {
                 """.formatted(vip, weir.pins(), lab.file("vrrp"), seeds, lab.file("keyring"));
     }
 
-    /** It waits for three adverts of a master, which is longer than the test takes. */
+    /**
+     * Starts keepalived as backup. It would become master only after three missed adverts, which takes longer than the
+     * test.
+     */
     private static void startBackup(Host host) {
         Lab lab = host.lab();
         Path file = lab.write("keepalived.conf", """

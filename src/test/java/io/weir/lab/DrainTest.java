@@ -76,7 +76,7 @@ class DrainTest {
         }
     }
 
-    /** The conversations with this server; closes the others. */
+    /** Opens conversations, returns those that reached the given server, and closes the others. */
     private static List<Conversation> openOn(String server, int opened, ControlSite control) throws IOException {
         List<Conversation> own = new ArrayList<>();
         for (Conversation conversation : Crowd.open(opened, control::open)) {
@@ -99,17 +99,17 @@ class DrainTest {
                 kept = control.open();
             }
 
-            Program.End late =
-                    verb(control, "drain", target, "--wait", "--timeout", "1").end();
+            Program.End late = command(control, "drain", target, "--wait", "--timeout", "1")
+                    .end();
             assertThat(late.status()).as(late.toString()).isEqualTo(1);
             assertThat(late.output().getLast()).containsPattern(target + " +web +timeout +1 +1 ");
             assertThat(kept.ask()).isEqualTo("web2");
-            verb(control, "undrain", target).finish();
+            command(control, "undrain", target).finish();
 
-            try (Program waiting = verb(control, "drain", target, "--wait", "--proxy", "web")) {
+            try (Program waiting = command(control, "drain", target, "--wait", "--proxy", "web")) {
                 waiting.await(line -> line.contains("gets no new connections; 1 left"));
                 assertThat(control.ask(50)).isEqualTo(Map.of("web1", 50));
-                assertThat(verb(control, "status").finish())
+                assertThat(command(control, "status").finish())
                         .anyMatch(line -> line.contains(target + "      50          0"));
                 assertThat(waiting.isAlive()).isTrue();
                 assertThat(kept.ask()).isEqualTo("web2");
@@ -119,7 +119,7 @@ class DrainTest {
         }
     }
 
-    private static Program verb(ControlSite control, String... words) {
+    private static Program command(ControlSite control, String... words) {
         return control.weir().start(List.of(), words);
     }
 

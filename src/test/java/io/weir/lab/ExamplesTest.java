@@ -109,7 +109,7 @@ class ExamplesTest {
         }
     }
 
-    /** Only the beginning of a handshake: the servers speak no TLS. */
+    /** Sends only a ClientHello, because the servers do not implement TLS. */
     private static void sendHello(String name) throws Exception {
         SSLEngine client = SSLContext.getDefault().createSSLEngine(name, 443);
         client.setUseClientMode(true);

@@ -119,7 +119,7 @@ class FaultTest {
             for (Conversation conversation : inside) {
                 conversation.ask();
             }
-            // Further connections are guests: they are served as long as no others need their places.
+            // Connections beyond the limit are served, but other connections may evict them.
             List<Conversation> beyond = Crowd.open(room, () -> Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT));
             int answered = 0;
             for (Conversation conversation : beyond) {

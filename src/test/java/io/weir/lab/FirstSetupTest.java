@@ -26,7 +26,7 @@ class FirstSetupTest {
             empty.await(line -> line.contains(" ready: "));
             empty.stop();
 
-            // Both nodes have the same id, so the later one never gets its peer's connections.
+            // Both nodes have the same id, so the second node never receives its peer's connections.
             weir.begin(clustered(lab, weir, 2)).await(line -> line.contains(" ready: "));
 
             String check = "sh %s %s || true"

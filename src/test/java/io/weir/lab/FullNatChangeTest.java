@@ -19,7 +19,7 @@ import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What connections with a translated source go through: other modes, other processes, other tables, and a lack of ports. */
+/** Tests full NAT connections across mode changes, restarts, table resizes and source port exhaustion. */
 @LabTest
 class FullNatChangeTest {
 
@@ -27,7 +27,7 @@ class FullNatChangeTest {
         return Office.proxies(Site.PORT, Office.NEAR, Site.SERVER_PORT, keys);
     }
 
-    /** Opens TCP and UDP in both families, and notes what the server sees of each. */
+    /** Opens TCP and UDP conversations in both families, and records the source that the server sees for each. */
     private static void open(Host from, Map<Conversation, Seen> all, Office.At source) throws IOException {
         for (String vip : Office.VIP.both()) {
             for (Conversation one :
@@ -83,8 +83,7 @@ class FullNatChangeTest {
     }
 
     @Test
-    void if_the_host_uses_all_ports_half_are_reserved_for_full_nat_until_detach()
-            throws IOException {
+    void if_the_host_uses_all_ports_half_are_reserved_for_full_nat_until_detach() throws IOException {
         try (Office office = new Office(XdpMode.TC)) {
             Backend.start(office.near, "near", Site.SERVER_PORT);
             office.balancer.run(
@@ -213,7 +212,7 @@ class FullNatChangeTest {
         }
     }
 
-    /** Talks from one port after the other until one gets no answer, because no source port is left. */
+    /** Opens flows from successive client ports until one gets no answer because no source port is left. */
     private static void fillPorts(Office office, int most) {
         int served = office.client.in(() -> {
             for (int i = 0; i < most; i++) {

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Full NAT in an {@link Office}, where no server and no route was changed. */
+/** Tests full NAT in an {@link Office}, without any change to servers or routes. */
 @LabTest
 @ParameterizedClass(name = "{0}")
 @EnumSource(names = {"TC", "NATIVE", "GENERIC"})
@@ -69,7 +69,7 @@ class FullNatTest {
         office.close();
     }
 
-    /** Asks by TCP and UDP in both families. */
+    /** Checks the server and the source address that it sees, over TCP and UDP in both families. */
     private static void assertSeen(Host from, int port, String server, At source) throws IOException {
         for (String vip : Office.VIP.both()) {
             for (Conversation open : List.of(Conversation.tcp(from, vip, port), Conversation.udp(from, vip, port))) {

@@ -77,7 +77,7 @@ public final class Host {
         return result(inside.submit(work));
     }
 
-    /** The same on a separate thread, for long work, so that others are not blocked. */
+    /** Like {@link #in}, but on a new thread, so that long work does not block other callers. */
     <T> T beside(Callable<T> work) {
         FutureTask<T> task = new FutureTask<>(work);
         in(() -> Thread.ofPlatform().daemon().start(task));
@@ -112,14 +112,14 @@ public final class Host {
         return Run.command(words(List.of("sh", "-ec", line)).toArray(String[]::new));
     }
 
-    /** @param addresses with prefix length, either family; without duplicate address detection */
+    /** @param addresses IPv4 or IPv6 addresses with prefix length; duplicate address detection is skipped */
     void address(String device, String... addresses) {
         for (String address : addresses) {
             run("ip addr add " + address + " dev " + device + (address.contains(":") ? " nodad" : ""));
         }
     }
 
-    /** @param gateways of either family */
+    /** @param gateways IPv4 or IPv6 addresses */
     void defaultRoute(String... gateways) {
         for (String gateway : gateways) {
             route("default", gateway);

@@ -28,8 +28,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The addresses, servers and clients that a file of HAProxy or nginx mentions. They are taken from the file's words, so that those
- * which the import has lost are there too. The imported configuration adds the checks, and what only variables spell.
+ * The addresses, servers and clients that an HAProxy or nginx file mentions. They are read from the original text, so
+ * they include any that the import dropped. The imported configuration adds the health checks and the values of
+ * variables.
  */
 final class ImpliedNetwork {
 
@@ -47,7 +48,7 @@ final class ImpliedNetwork {
     final Map<String, IpAddress> hosts = new LinkedHashMap<>();
     /** The servers' ports and their checks' ports, with the checks that each must pass. */
     final Map<Place, List<HealthCheck>> sockets = new LinkedHashMap<>();
-    /** An address of each prefix that a rule names. */
+    /** One client address from each prefix that an access rule names. */
     final Set<IpAddress> clients = new LinkedHashSet<>();
 
     final Set<String> serverNames = new LinkedHashSet<>();
@@ -225,7 +226,7 @@ final class ImpliedNetwork {
         return address.stream().flatMap(one -> ports.stream().map(port -> new Place(one, port)));
     }
 
-    /** The name by which a server answers. */
+    /** The name that the mock server at this place sends in its answers. */
     String name(Place place) {
         return hosts.entrySet().stream()
                         .filter(host -> host.getValue().equals(place.address()))

@@ -138,14 +138,14 @@ final class ImpliedSite implements AutoCloseable {
     }
 
     Program startOriginal(Path file, Dialect dialect) throws IOException {
-        // A transparent proxy gets the servers' replies to its clients' addresses only by such a rule.
+        // A transparent proxy needs this rule to receive server replies that are addressed to its clients.
         balancer.run("""
                 ip rule add iif servers table 100; ip route add local default dev lo table 100
                 ip -6 rule add iif servers table 100; ip -6 route add local default dev lo table 100""");
         return start(OriginalProgram.words(lab, file, dialect));
     }
 
-    /** @param configuration returns the file's text with these further settings */
+    /** @param configuration takes additional settings and returns the text of the configuration file */
     Program startWeir(Function<Map<String, String>, String> configuration) {
         Weir weir = new Weir(balancer, "weir");
         weir.write(configuration.apply(Map.of("pin-path", "\"" + weir.pins() + "\"", "xdp-mode", ":tc")));

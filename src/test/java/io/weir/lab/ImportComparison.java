@@ -26,8 +26,9 @@ import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
 
 /**
- * Runs a file with HAProxy or nginx, and its import with Weir, in two equal networks. It compares which servers each kind of client
- * reaches and what they see of it: with all servers up, and then with one server of each port down.
+ * Runs a file with HAProxy or nginx, and the imported configuration with Weir, in two identical networks. Compares
+ * which servers each kind of client reaches and which client address they see: first with all servers up, then with one
+ * server of each port down.
  */
 final class ImportComparison {
 
@@ -37,7 +38,7 @@ final class ImportComparison {
     private static final int CONNECTIONS_PER_SERVER = 16;
     private static final Duration START = Duration.ofMinutes(2);
 
-    /** @param namedBy the import's remarks that announce it; none if the import did not name it */
+    /** @param namedBy the importer's warnings about this difference; empty if it gave none */
     record Finding(String subject, Set<String> original, Set<String> weir, List<Difference> namedBy) {}
 
     /** @param served the number of questions that the original program passed to a server */
@@ -142,8 +143,8 @@ final class ImportComparison {
     }
 
     private void phase(List<Question> questions, ImpliedSite original, ImpliedSite weir) throws InterruptedException {
-        // Before this time the programs would agree even if one of them misjudged a server, and the original shows no
-        // condition to await.
+        // Until the checks have had time to fail, both programs would agree even if one misjudged a server. The
+        // original program offers no condition to wait for.
         Thread.sleep(network.detectionTime());
         answered.clear();
         int connections = Math.min(CONNECTIONS_PER_SERVER * network.largestPool(), ImpliedSite.CROWD.size());
@@ -178,7 +179,7 @@ final class ImportComparison {
                 .toList();
     }
 
-    /** Two programs that serve nobody prove nothing. */
+    /** Fails if no client was served, because the comparison would then prove nothing. */
     private void requireServed() throws NotComparedException {
         for (var proxy : desired.proxies()) {
             int port = proxy.listen().ports().getFirst().first();
@@ -251,7 +252,7 @@ final class ImportComparison {
                 subject(question), original, weir, areAlike(question, expected, actual) ? namedBy : List.of()));
     }
 
-    /** A name of the file, or one label below it, must keep its route. */
+    /** Whether a test name is two labels below a name in the file. Other names must keep their routes. */
     private boolean isLonger(String name) {
         return name.startsWith("b.a.") && !network.serverNames.contains(name);
     }

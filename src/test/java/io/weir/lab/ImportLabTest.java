@@ -57,7 +57,8 @@ class ImportLabTest {
 
     @ParameterizedTest
     @MethodSource("files")
-    void the_original_program_and_weir_give_the_same_answers_before_and_after_a_server_dies(String name) throws Exception {
+    void the_original_program_and_weir_give_the_same_answers_before_and_after_a_server_dies(String name)
+            throws Exception {
         Path file = FILES.resolve(name);
         answers(file, office -> original(office, file));
         answers(file, office -> {
@@ -135,7 +136,7 @@ class ImportLabTest {
         }
     }
 
-    /** Its answers to clients pass the balancer, but for those from the VIP of direct routing. */
+    /** Starts a server whose replies are routed through the balancer, except replies from the direct routing VIP. */
     private static List<MockServer> serve(Host host, String name, String address) {
         host.run("""
                 sysctl -qw net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2 net.ipv4.conf.all.accept_redirects=0 net.ipv4.conf.eth0.accept_redirects=0

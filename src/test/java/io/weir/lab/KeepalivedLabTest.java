@@ -21,7 +21,9 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/** The service's user beside a keepalived that has started first and uses a virtual MAC address, on a host that does not route. */
+/**
+ * Runs Weir as the service user on a host that does not route. keepalived starts first and uses a virtual MAC address.
+ */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class KeepalivedLabTest {
@@ -84,7 +86,7 @@ class KeepalivedLabTest {
     void the_new_macvlan_forwards_after_keepalived_restarts() throws IOException {
         keepalived.stop();
         Await.until("the macvlan is gone", () -> !lb.run("ip -br link").contains("vrrp.90"));
-        lb.run("mkfifo -m 666 " + run.resolve("vrrp") + " || true"); // the node may have made it
+        lb.run("mkfifo -m 666 " + run.resolve("vrrp") + " || true"); // the node may have created the FIFO already
         startKeepalived();
         Await.until(
                 "it is prepared",

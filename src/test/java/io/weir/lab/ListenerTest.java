@@ -111,7 +111,8 @@ class ListenerTest {
         "2001:db8::1, 90, web2",
         Site.VIP_V6 + ", 90, web2"
     })
-    void an_interface_listener_accepts_every_address_that_no_vip_listener_matches(String address, int port, String server) {
+    void an_interface_listener_accepts_every_address_that_no_vip_listener_matches(
+            String address, int port, String server) {
         assertThat(Crowd.ask(10, () -> Conversation.tcp(site.client(), address, port)))
                 .containsExactly(Map.entry(server, 10));
         assertThat(Crowd.ask(10, () -> Conversation.udp(site.client(), address, port)))

@@ -19,7 +19,10 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/** Programs on the balancer as clients. The node asks for native XDP, which the loopback interface does not have. */
+/**
+ * Tests clients that run on the balancer itself. The node requests native XDP, which the loopback interface does not
+ * support.
+ */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class LocalClientsTest {
@@ -38,8 +41,8 @@ class LocalClientsTest {
         Stream.of(LOOPBACK, Office.BALANCER)
                 .flatMap(at -> at.both().stream())
                 .forEach(ip -> Backend.start(office.balancer, "lb", new InetSocketAddress(ip, SERVED)));
-        // No target has a loopback address yet, because that changes kernel settings on which the others must not
-        // depend.
+        // No target has a loopback address yet: such a target changes kernel settings that the other tests must not
+        // depend on.
         office.run(
                 everywhere(80, Office.FAR.both(), FULL)
                         + everywhere(83, Office.FAR.both(), ":hairpin true :local-clients true")

@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The firewall rules of the manual, which close the way to the backends past the listeners. */
+/** Tests the manual's firewall rules, which stop clients from reaching backends without passing a listener. */
 @LabTest
 class ManualFirewallTest {
 
@@ -27,10 +27,13 @@ class ManualFirewallTest {
     private static final int OTHER_PORT = 7777;
     private static final String LARGE = "x".repeat(5000);
 
-    /** With a smaller MTU behind, the kernel has to fragment, so that these packets pass the firewall. */
+    /**
+     * The backend link has a smaller MTU, so the kernel must fragment the packets, and they pass through the firewall.
+     */
     @ParameterizedTest
     @EnumSource(names = {"NATIVE", "GENERIC", "TC"})
-    void the_documented_firewall_rules_block_direct_connections_to_backends_but_not_listener_traffic(XdpMode mode) throws Exception {
+    void the_documented_firewall_rules_block_direct_connections_to_backends_but_not_listener_traffic(XdpMode mode)
+            throws Exception {
         try (Site site = Site.twoArm(1, Frames.WHOLE)) {
             site.balancer().run("ip link set back1 mtu 1300");
             site.serverHost(1).run("ip link set eth0 mtu 1300");
@@ -58,7 +61,7 @@ class ManualFirewallTest {
         Conversation.tcp(site.client(), any, target, OTHER_PORT, 1500).close();
     }
 
-    /** For the interfaces and the port of the lab. */
+    /** The manual's rules, adapted to the lab's interfaces and port. */
     private static String rules() throws IOException {
         Matcher table = TABLE.matcher(Files.readString(PAGE));
         assertThat(table.find()).isTrue();

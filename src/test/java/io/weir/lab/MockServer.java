@@ -28,7 +28,10 @@ import javax.net.ssl.SSLContext;
 /** A server on one TCP and UDP port. It answers a {@link Question} with its name and what it saw of the client, and passes checks. */
 final class MockServer implements AutoCloseable {
 
-    /** Followed by the name, the source address, and the version and client of a PROXY header. */
+    /**
+     * The prefix of an answer. The server's name, the source address, and the version and client of any PROXY header
+     * follow.
+     */
     static final String ANSWER = "X-Server: ";
 
     private static final String PROXY_V2 = "\r\n\r\n\0\r\nQUIT\n";
@@ -36,10 +39,10 @@ final class MockServer implements AutoCloseable {
     private static final String MYSQL_GREETING = "\nmock-5.7\0" + "\1".repeat(12) + "\0" + "\2".repeat(31);
 
     /**
-     * How a server treats checks.
+     * How a server responds to health checks.
      *
-     * @param expected the checks whose expectations it meets
-     * @param passes false if it answers HTTP and Redis checks with an error
+     * @param expected the checks that the server must be able to answer
+     * @param passes false if the server answers HTTP and Redis checks with an error
      */
     record Checks(List<HealthCheck> expected, boolean passes, Supplier<SSLContext> tls) {
 

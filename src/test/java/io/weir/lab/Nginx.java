@@ -85,12 +85,12 @@ final class Nginx {
         return program;
     }
 
-    /** Makes its health check fail until the returned file is deleted. */
+    /** Makes the server's health check fail until the returned file is deleted. */
     static Path sicken(Host host) {
         return host.lab().write(host.role() + "-sick", "");
     }
 
-    /** Sends a signal to all of its processes. */
+    /** Sends a signal to the master process and its workers. */
     static void signal(String name, Program program) {
         Run.shell("kill -" + name + " " + program.pid() + " $(pgrep -P " + program.pid() + ")");
     }

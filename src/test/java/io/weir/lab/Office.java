@@ -11,7 +11,7 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**
- * A network that was not made for a load balancer. Its host has one card and does not forward, and every route leads to the router.
+ * A network that was not designed for a load balancer. The balancer has one NIC and does not forward, and every route leads to the router.
  *
  * <pre>
  *   client ── router ── far
@@ -29,7 +29,7 @@ final class Office implements AutoCloseable {
             return family == 4 ? v4 : v6;
         }
 
-        /** The address of the same family as another. */
+        /** This host's address in the same family as the given address. */
         String like(String address) {
             return address.contains(":") ? v6 : v4;
         }
@@ -105,7 +105,7 @@ final class Office implements AutoCloseable {
         return mode == XdpMode.TC ? link : link.withoutOffloads();
     }
 
-    /** A proxy for each VIP. In the further keys, {@code TARGET} stands for the target's address. */
+    /** The EDN of one proxy for each VIP. In {@code keys}, {@code TARGET} is replaced with the target's address. */
     static String proxies(int port, At target, int targetPort, String keys) {
         return VIP.both().stream()
                 .map(vip -> """

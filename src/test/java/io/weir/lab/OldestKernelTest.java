@@ -6,7 +6,7 @@ import io.weir.testing.Run;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Debian 12's kernel in qemu: the oldest that is supported, whose verifier refuses the most. */
+/** Runs Debian 12's kernel in qemu. It is the oldest supported kernel and has the strictest verifier. */
 @Tag("lab")
 class OldestKernelTest {
 

@@ -44,7 +44,7 @@ final class Operator {
     private final Service[] services;
     private final Map<Action, Integer> done = new EnumMap<>(Action.class);
 
-    /** @param services how many ports there are from the first one on; each leads to some of the servers */
+    /** @param services the number of consecutive listener ports; each leads to some of the servers */
     Operator(
             Site site,
             LoadBalancer balancer,
@@ -104,7 +104,7 @@ final class Operator {
         return done.values().stream().mapToInt(Integer::intValue).sum();
     }
 
-    /** Does one action. It is in force in the data path when this returns. */
+    /** Performs one random action. The data path has applied it when this method returns. */
     void act() {
         int port = random.nextInt(services.length);
         Action action = Action.values()[random.nextInt(Action.values().length)];

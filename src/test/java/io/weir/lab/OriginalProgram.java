@@ -38,7 +38,10 @@ final class OriginalProgram {
                 : List.of("sh", "-ec", PRIVATE, "-", "haproxy", "-db", "-f", copy.toString());
     }
 
-    /** Versions since 1.6 refuse an address in a section's first line. A high maxconn needs more open files than a test may have. */
+    /**
+     * Adapts a file for HAProxy. Versions since 1.6 reject an address in a section's first line, and a high maxconn
+     * needs more open files than a test may have.
+     */
     private static String forHaproxy(String text) {
         return text.replaceAll(OF_HAPROXY, "")
                         .replaceAll("\\bmaxconn[ \\t]+[0-9]{4,}", "maxconn 1000")

@@ -4,7 +4,7 @@ package io.weir.lab;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Adds the remaining pairs of a shape and a mode. */
+/** Runs the combinations of topology and XDP mode that {@link ShapesTest} omits. */
 @Tag("slow")
 @CsvSource({"ONE_ARM, TC", "TWO_ARM, NATIVE", "ONE_ARM, GENERIC"})
 class OtherShapesTest extends ShapesTest {}

@@ -74,7 +74,7 @@ class OutliveTest {
         downloads.forEach(Download::awaitAllowed);
     }
 
-    /** Runs something while bytes flow; afterwards the downloads go on, and new connections are answered. */
+    /** Runs a step during the downloads, then checks that they continue and that new connections are answered. */
     private void during(List<Download> downloads, String what, Runnable step, List<String> seen) {
         downloads.forEach(download -> download.allow(STEP));
         step.run();

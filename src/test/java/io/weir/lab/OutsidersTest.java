@@ -16,7 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Those who shall not steer or read a node: another user of its host, a neighbour on the wire, and a web page. */
+/** Tests that another local user, a neighbour on the link and a web page can neither control nor read a node. */
 @LabTest
 class OutsidersTest {
 
@@ -25,7 +25,7 @@ class OutsidersTest {
     private static final int METRICS = 9090;
     private static final int LOCAL_PORT = 90;
     private static final int OTHER_PORT = 7777;
-    private static final int PATIENCE_MS = 1500;
+    private static final int TIMEOUT_MS = 1500;
 
     private Site site;
     private Weir weir;
@@ -173,7 +173,7 @@ class OutsidersTest {
 
     private void assertUnanswered(String address, int port) {
         InetAddress any = new InetSocketAddress(0).getAddress();
-        assertThatThrownBy(() -> Conversation.tcp(site.client(), any, address, port, PATIENCE_MS)
+        assertThatThrownBy(() -> Conversation.tcp(site.client(), any, address, port, TIMEOUT_MS)
                         .close())
                 .as("%s:%d", address, port)
                 .isInstanceOf(SocketTimeoutException.class);

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Two nodes in full NAT on one switch. A client that turns to the second node's address stands for a failover. */
+/** Two nodes in full NAT on one switch. A client simulates a failover by switching to the second node's address. */
 @LabTest
 class PoolPairTest {
 

@@ -26,7 +26,9 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** One node with a proxy for each key of a pool. Each proxy has a port of its own, also on the three servers. */
+/**
+ * One node with a proxy for each pool option. Each proxy uses its own port, both on the VIP and on the three servers.
+ */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class PoolTest {
@@ -162,7 +164,7 @@ class PoolTest {
         assertThat(reason("db", 1)).startsWith("replaced by a backup");
         assertThat(ask(8006)).isEqualTo("web2");
 
-        assertThat(verb("undrain", "primary")).anyMatch(line -> line.contains("10.80.1.2:8006"));
+        assertThat(command("undrain", "primary")).anyMatch(line -> line.contains("10.80.1.2:8006"));
         assertThat(ask(8006)).isEqualTo("web1");
     }
 
@@ -178,9 +180,10 @@ class PoolTest {
 
         assertThat(Stream.of(8007, 8020, 8029, 8007).map(PoolTest::ask)).containsOnly("web1");
         assertThat(reason("control", 1)).contains("keeps its stored clients");
-        // The port is that of the latest connection, and those within one tick of the kernel's clock count as equally
-        // late.
-        assertThat(verb("persistence")).anyMatch(line -> line.matches("ftp +192.0.2.10/32 +10.80.1.2:80(07|20|29) .*"));
+        // The entry shows the port of the latest connection. Connections within one kernel tick tie, so any of their
+        // ports may appear.
+        assertThat(command("persistence"))
+                .anyMatch(line -> line.matches("ftp +192.0.2.10/32 +10.80.1.2:80(07|20|29) .*"));
 
         assertThat(console.delete("persistence?server=10.80.1.2")
                         .path("cleared")
@@ -244,7 +247,7 @@ class PoolTest {
                 .as("routed through")
                 .containsOnlyKeys("web3");
 
-        verb("drain", "10.80.3.2");
+        command("drain", "10.80.3.2");
         assertThat(answers(8011, 40)).containsOnly("web1");
         assertThat(reason("nat", 3)).startsWith("drained");
         console.delete("drains/10.80.3.2");
@@ -311,7 +314,7 @@ class PoolTest {
         });
     }
 
-    /** Connections that stay open, by their servers. */
+    /** Opens connections, leaves them open, and groups them by server. */
     private static Map<String, List<Conversation>> burst(int port, int connections) {
         List<Conversation> all = Crowd.open(connections, () -> Conversation.tcp(site.client(), Site.VIP_V4, port));
         all.forEach(site.lab()::closes);
@@ -326,7 +329,7 @@ class PoolTest {
                 .asText();
     }
 
-    private static List<String> verb(String... words) {
+    private static List<String> command(String... words) {
         return weir.start(List.of(), words).finish();
     }
 }

@@ -25,8 +25,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Short connections to one target by one source address. The server closes first, so every source port comes back while the server
- * still has it in TIME-WAIT. Linux gives each client address a clock of its own, and one of the two hosts sends no timestamps.
+ * Short connections to one target from one source address. The server closes first, so every source port is reused
+ * while the server still has it in TIME-WAIT. Linux uses a different timestamp clock for each client address, and one
+ * of the two client hosts sends no timestamps.
  */
 @LabTest
 class PortReuseTest {
@@ -45,7 +46,7 @@ class PortReuseTest {
         assertThat(churn(180 * EACH_SECOND, "32768 60999")).isGreaterThan(0.99 * EACH_SECOND);
     }
 
-    /** Returns the connections a second. */
+    /** Runs the connections and returns their rate per second. */
     private static double churn(int connections, String hostsPorts) throws Exception {
         try (Site site = Site.twoArm(1, Site.Frames.OFFLOADED);
                 ExecutorService threads = Executors.newCachedThreadPool()) {
@@ -113,7 +114,7 @@ class PortReuseTest {
         });
     }
 
-    /** Opens connections when their time has come, and reads each to its end. */
+    /** Opens each connection at its scheduled time, and reads it to the end. */
     private static Void visit(String address, AtomicInteger next, int connections, long began) throws IOException {
         InetSocketAddress from = new InetSocketAddress(address, 0);
         InetSocketAddress vip = new InetSocketAddress(Site.VIP_V4, Site.PORT);

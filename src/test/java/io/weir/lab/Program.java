@@ -54,15 +54,15 @@ public final class Program implements AutoCloseable {
     /** The exit status and the output. */
     public record End(int status, List<String> output, List<String> errors) {}
 
-    /** Waits for its end. */
+    /** Waits for the process to exit. */
     End end() {
         return end(Await.LONG);
     }
 
-    End end(Duration patience) {
+    End end(Duration timeout) {
         try {
-            if (!process.waitFor(patience.toMillis(), TimeUnit.MILLISECONDS)) {
-                throw new AssertionError(what + " did not end in " + patience + said());
+            if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
+                throw new AssertionError(what + " did not end in " + timeout + describeOutput());
             }
             for (Thread reader : readers) {
                 reader.join();
@@ -74,11 +74,11 @@ public final class Program implements AutoCloseable {
         return new End(process.exitValue(), List.copyOf(output), List.copyOf(errors));
     }
 
-    /** Waits for its end, which must be successful, and returns its output. */
+    /** Waits for the process to exit with status 0, and returns its output. */
     List<String> finish() {
         End end = end();
         if (end.status() != 0) {
-            throw new AssertionError(what + " ended with " + end.status() + said());
+            throw new AssertionError(what + " ended with " + end.status() + describeOutput());
         }
         return end.output();
     }
@@ -88,14 +88,14 @@ public final class Program implements AutoCloseable {
         return await(wanted, Await.LONG);
     }
 
-    String await(Predicate<String> wanted, Duration patience) {
-        return Await.present(() -> what + " says it" + said(), patience, () -> {
+    String await(Predicate<String> wanted, Duration timeout) {
+        return Await.present(() -> what + " prints the expected line" + describeOutput(), timeout, () -> {
             boolean alive = process.isAlive();
             var found = java.util.stream.Stream.concat(output.stream(), errors.stream())
                     .filter(wanted)
                     .findFirst();
             if (!alive && found.isEmpty() && readers.stream().noneMatch(Thread::isAlive)) {
-                throw new AssertionError(what + " ended with " + process.exitValue() + said());
+                throw new AssertionError(what + " ended with " + process.exitValue() + describeOutput());
             }
             return found;
         });
@@ -142,8 +142,8 @@ public final class Program implements AutoCloseable {
         }
     }
 
-    private String said() {
-        return "; it said: " + output + " " + errors;
+    private String describeOutput() {
+        return "; output: " + output + " " + errors;
     }
 
     private static void read(InputStream stream, List<String> lines) {

@@ -19,9 +19,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
@@ -32,7 +32,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The PROXY header as nginx and HAProxy read it. Behind HAProxy stands a {@link Tenant}, which speaks first. */
+/**
+ * Tests the PROXY header with nginx and HAProxy as receivers. HAProxy forwards to a {@link Tenant}, which sends first.
+ */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @ParameterizedClass(name = "{0}, {1}, {2}")
@@ -45,7 +47,10 @@ class ProxyProtocolTest {
     private static final int BUSY_SERVER = 2626;
     private static final int BURST = 60;
 
-    /** Lets all clients connect first. A server whose queue is full would drop their SYNs. */
+    /**
+     * Firewall rules that let only SYNs through, so that all clients connect before the server's queue fills and drops
+     * SYNs.
+     */
     private static final String ONLY_SYNS = """
             table inet handshakes {
               chain only { type filter hook input priority 0; tcp dport %d tcp flags & syn == 0 drop; }
@@ -147,7 +152,9 @@ class ProxyProtocolTest {
         }
     }
 
-    /** One client waits for the greeting, one sends many segments at once, and one names a server. */
+    /**
+     * Connects three clients: one waits for the greeting, one sends many segments at once, and one sends a server name.
+     */
     private static void assertTenantIsReached(String vip) throws IOException {
         byte[] many = new byte[30_000];
         new SplittableRandom(1).nextBytes(many);
@@ -180,7 +187,7 @@ class ProxyProtocolTest {
                 () -> Run.shell("cat " + office.lab.file("nginx.log")).contains(Office.BALANCER.v4() + " GET /health"));
     }
 
-    /** The first such packet of each connection is dropped at a host. */
+    /** A kind of packet to lose. A host drops the first such packet of each connection. */
     enum Loss {
         HEADER(true, "input", "tcp dport { 8080, 2525 } tcp flags & psh != 0", "sport"),
         ITS_ACKNOWLEDGMENT(true, "output", "tcp sport { 8080, 2525 } tcp flags & syn == 0", "dport"),

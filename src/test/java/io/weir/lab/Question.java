@@ -39,7 +39,7 @@ import javax.net.ssl.SSLParameters;
  */
 record Question(List<IpAddress> clients, IpAddress address, int port, Protocol protocol, Optional<String> serverName) {
 
-    /** Tells a client's request from a check. */
+    /** Distinguishes a client's request from a health check. */
     static final String MARK = "who-serves";
 
     static final String NONE = "none";
@@ -156,7 +156,9 @@ record Question(List<IpAddress> clients, IpAddress address, int port, Protocol p
         return Arrays.copyOf(hello.array(), hello.position());
     }
 
-    /** A balancer that sticks on the session ID would take all connections with the same hello for one client's. */
+    /**
+     * Without a new session ID, a balancer with session ID persistence would treat all these connections as one client.
+     */
     private static byte[] withNewSessionId(byte[] hello) {
         byte[] id = new byte[hello[SESSION_ID_LENGTH_OFFSET]];
         ThreadLocalRandom.current().nextBytes(id);

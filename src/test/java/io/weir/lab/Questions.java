@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 /** Chooses the questions for every port on which the original program or Weir listens. */
 final class Questions {
 
-    /** Of longer lists of clients or names, an even sample is asked. */
+    /** The number of evenly spaced entries that are tested from a longer list of clients or names. */
     private static final int SAMPLE = 8;
 
     private static final List<IpAddress> LOOPBACK = List.of(IpAddress.parse("127.0.0.1"), IpAddress.parse("::1"));
@@ -80,7 +80,7 @@ final class Questions {
                             .toList())
                     .forEach(client -> clients.add(List.of(client)));
         }
-        // A program on the balancer connects from the address that it calls.
+        // A client on the balancer uses the destination address as its source.
         clients.add(List.of(address));
         clients.forEach(
                 from -> questions.add(new Question(from, address, port.number(), port.protocol(), Optional.empty())));

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Limits of new connections, with real ones. */
+/** Tests rate limits with real connections. */
 @LabTest
 class RateLimitTest {
 
@@ -16,8 +16,7 @@ class RateLimitTest {
     private static final int COMING = 40;
 
     @Test
-    void a_rate_limit_drops_and_counts_excess_connections_and_spares_established_ones()
-            throws Exception {
+    void a_rate_limit_drops_and_counts_excess_connections_and_spares_established_ones() throws Exception {
         try (ControlSite control = ControlSite.start(1, "", "");
                 Conversation established = control.open()) {
             assertThat(established.ask()).isEqualTo("web1");

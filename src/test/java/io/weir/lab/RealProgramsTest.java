@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Programs from Debian over the load balancer. nginx, curl and socat are in other tests. */
+/** Runs real Debian programs through the load balancer. Other tests cover nginx, curl and socat. */
 @LabTest
 class RealProgramsTest {
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Health checks against the servers of Debian, and a database that fails over under a client. */
+/** Tests health checks against real Debian servers, and a database failover with a connected client. */
 @LabTest
 @Tag("slow")
 class RealServersTest {

@@ -8,7 +8,7 @@ import io.weir.model.Settings.XdpMode;
 import io.weir.testing.LabTest;
 import org.junit.jupiter.api.Test;
 
-/** A card stops accepting redirected frames, and only a tracepoint shows it. */
+/** A NIC stops accepting redirected frames, which is visible only through a tracepoint. */
 @LabTest
 class RefusedFramesTest {
 

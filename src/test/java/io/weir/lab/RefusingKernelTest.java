@@ -11,7 +11,10 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** An upgrade to a version whose programs this kernel refuses: the shipped ones, each with an instruction that no verifier takes. */
+/**
+ * Simulates an upgrade to a version whose programs the kernel rejects, by putting an invalid instruction into the
+ * shipped programs.
+ */
 @LabTest
 class RefusingKernelTest {
 
@@ -69,7 +72,7 @@ class RefusingKernelTest {
         return "this kernel, " + KERNEL + ", refuses the program " + program + " (EACCES): install a newer weir";
     }
 
-    /** A command that runs weir with this program spoilt, beside those that were spoilt before. */
+    /** A command that runs weir with this BPF program made invalid, in addition to those of earlier calls. */
     private static List<String> refusing(Lab lab, String object, String program) throws IOException {
         Path objects = Files.createDirectories(lab.file("refused").resolve("bpf"));
         Files.write(

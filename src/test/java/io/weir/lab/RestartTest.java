@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** What a node knew, its next process knows. */
+/** Tests that a node's state survives a restart. */
 @LabTest
 class RestartTest {
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/** Two nodes with revisions in full NAT on one switch. Clients ask each node by its own address. */
+/** Two nodes with revisions in full NAT on one switch. Clients connect to each node at its own address. */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class RevisionsTest {
@@ -149,8 +149,8 @@ class RevisionsTest {
 
         assertThat(api(2, "revisions/rollback", "{}")).contains("has been taken back already");
         assertThat(weir(2, "rollback", "1")).contains("revision 7 is in force on 1 node");
-        // The revisions replace the proxies of the node's file, so a missing list that only the file names must not
-        // stop the start.
+        // Revisions replace the proxies in the node's file, so a missing access list that only this file mentions must
+        // not prevent the start.
         String withMissingList = PROXIES.replace(":mode", ":deny {:file \"" + lab.file("missing.txt") + "\"} :mode");
         begin(1, withMissingList, true).await(line -> line.contains("revision 7 by "));
         assertThat(servers()).containsOnly("web1");
@@ -237,7 +237,8 @@ class RevisionsTest {
 
     @Test
     @Order(9)
-    void an_unconfirmed_change_is_reverted_even_if_a_host_name_of_the_earlier_revision_no_longer_resolves() throws IOException {
+    void an_unconfirmed_change_is_reverted_even_if_a_host_name_of_the_earlier_revision_no_longer_resolves()
+            throws IOException {
         Files.writeString(lab.file("hosts"), hostsFile + "192.0.2.22 gone.test\n");
         assertThat(apply(PROXIES.replace("192.0.2.21:80", "gone.test:80"), "")).contains("in force on 2 nodes");
         Files.writeString(lab.file("hosts"), hostsFile);

@@ -14,13 +14,16 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Weir as a user of its own, as the manual describes it, and root beside it. */
+/** Runs Weir as a dedicated user, as the manual describes, together with commands run by root. */
 @LabTest
 class ServiceUserTest {
 
     static final String USER = "64321";
 
-    /** Those of the unit in the manual. The last one is for the test: the user can read this build, which may be root's alone. */
+    /**
+     * The capabilities of the manual's systemd unit. The last one is only for this test, so that the user can read a
+     * build that belongs to root.
+     */
     private static final String CAPABILITIES = "-all,+bpf,+net_admin,+perfmon,+dac_read_search";
 
     static final List<String> AS_USER = List.of(
@@ -67,7 +70,7 @@ class ServiceUserTest {
         }
     }
 
-    /** A command that sees a directory as /run/weir, of which this host has only one. */
+    /** Wraps a command so that it sees the given directory as /run/weir instead of the host's shared one. */
     static List<String> with(Path run, List<String> command) {
         List<String> words = new ArrayList<>(List.of(
                 "unshare",

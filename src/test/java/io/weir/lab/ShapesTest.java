@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Each network shape and each XDP mode: small exchanges, fragments and bulk data, in both families. */
+/** Tests small exchanges, fragments and bulk data in both families, for several topologies and XDP modes. */
 @LabTest
 @ParameterizedClass(name = "{0}, {1}")
 @CsvSource({"TWO_ARM, TC", "ONE_ARM, NATIVE", "TWO_ARM, GENERIC"})

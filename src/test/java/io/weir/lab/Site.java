@@ -16,8 +16,8 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * A network with a client, a load balancer and servers that answer with their names. It has one of two shapes. In both, the
- * servers' route to the client leads through the load balancer, as {@code :mode :nat} requires.
+ * A network with a client, a load balancer and servers that answer with their names. It is either one-arm or two-arm.
+ * In both topologies, the servers route to the client through the load balancer, as {@code :mode :nat} requires.
  */
 final class Site implements AutoCloseable {
 
@@ -97,7 +97,7 @@ final class Site implements AutoCloseable {
                 number -> "fd80:" + number + "::2");
     }
 
-    /** Everyone on one switch: the load balancer sends out by the interface it received from ({@code front}). */
+    /** All hosts are on one switch, so the load balancer receives and sends on the same interface ({@code front}). */
     static Site oneArm(int servers, Frames frames) {
         Lab lab = new Lab();
         Host fabric = lab.host("switch");
@@ -133,8 +133,7 @@ final class Site implements AutoCloseable {
     private static Host balancer(Lab lab) {
         Host balancer = lab.host("lb");
         balancer.forward();
-        // In one shape, client and servers share a cable; then the load balancer must not send redirects for the
-        // shorter route.
+        // In the one-arm topology, client and servers share a link, and the load balancer must not send ICMP redirects.
         balancer.run("sysctl -qw net.ipv4.conf.all.send_redirects=0 net.ipv4.conf.default.send_redirects=0");
         return balancer;
     }
@@ -172,7 +171,7 @@ final class Site implements AutoCloseable {
         cable(lab, balancer, "front", client, frames);
     }
 
-    /** Adds the former addresses. */
+    /** Restores the addresses after {@link #plugFront}. */
     void addressFront() {
         front(balancer, "front");
         client(client);
@@ -190,7 +189,7 @@ final class Site implements AutoCloseable {
         return balancer;
     }
 
-    /** @param number from 1 */
+    /** @param number the server's number, starting at 1 */
     Host serverHost(int number) {
         return serverHosts.get(number - 1);
     }

@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** A node on a host with 256 MiB, where the limits of the heap are within reach. */
+/** A node on a host with 256 MiB of memory, where a configuration can exhaust the heap. */
 @LabTest
 class SmallHostTest {
 
@@ -19,7 +19,7 @@ class SmallHostTest {
     private static final String API = "http://127.0.0.1:8081/api/v1/";
     private static final String LIMIT = "the heap is limited to 124 MiB";
 
-    /** All proxies have the same fifty targets, whose checks are counted for the heap but never made. */
+    /** All proxies share fifty targets, whose health checks count towards the heap estimate but never run. */
     private static String config(Weir weir, int proxies) {
         String targets = IntStream.rangeClosed(1, 50)
                 .mapToObj(port -> "{:ip \"192.0.2.9\" :port " + port + " :weight 1}")

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/** SNI routes when packets are lost and ends are odd. The node's process is dead all the while: the kernel needs no help. */
+/**
+ * Tests SNI routes with packet loss and unusual TCP peers. The node's process is killed first, because the data path
+ * does not need it.
+ */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class SniFaultTest {
@@ -159,7 +162,7 @@ class SniFaultTest {
                 assertThat(sni.reached(Site.VIP_V4, HELLO)).isEqualTo("exact");
             }
             long answered = sni.weir.verdict("syn_answered") - handshakes;
-            // A flood is at least one batch, however slow the machine. These are more than there are places for hellos.
+            // Even a slow machine sends one batch of SYNs, which is more than the hello table can hold.
             assertThat(answered).as("SYNs of the flood that have arrived").isGreaterThan(10_000);
             Proof.say(
                     "a flood of %d SYNs, %d answered; all %d handshakes beside them succeeded",
@@ -183,7 +186,7 @@ class SniFaultTest {
         assertThat(sni.weir.pins()).doesNotExist();
     }
 
-    /** Nagle's algorithm holds the rest back until these are acknowledged. */
+    /** Sends all but the end of the hello. Nagle's algorithm delays the rest until these bytes are acknowledged. */
     private static void sendHead(Visit visit) throws Exception {
         visit.send(Arrays.copyOf(HELLO, HELLO.length - 20));
     }

@@ -10,8 +10,8 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * A site whose VIPs have SNI routes on port 443. Beside those of {@link TlsServers}, each name leads to the {@link Tenant} of its first
- * label; nobody listens behind closed.test.
+ * A site whose VIPs have SNI routes on port 443. The names of {@link TlsServers} lead to those servers, and names below
+ * .test lead to {@link Tenant}s. The target of closed.test does not listen.
  */
 final class SniSite implements AutoCloseable {
 

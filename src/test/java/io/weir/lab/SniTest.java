@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @EnumSource(names = {"TC", "NATIVE", "GENERIC"})
 class SniTest {
 
-    /** Of 100 packets that a host receives, one is lost, and two take a slower way. */
+    /** Commands that make a host lose 1 % of the received packets and delay 2 %, which reorders them. */
     private static final String BAD_WAY = """
             ip link add slow type veth peer name late
             ip link set late address $(ip -br link show eth0 | awk '{ print $3 }') up
@@ -80,7 +80,7 @@ class SniTest {
     @ParameterizedTest
     @ValueSource(strings = {"1.2", "1.3"})
     void openssl_resumes_its_session(String version) {
-        // OpenSSL has the hybrid group from 3.5 on, and then offers it unasked: its hello takes two segments.
+        // OpenSSL 3.5 and later offer the hybrid key exchange by default, so the hello takes two segments.
         for (String name : List.of("t0", "t9")) {
             String ask =
                     "printf 'GET / HTTP/1.0\\r\\n\\r\\n' | timeout 30 openssl s_client -ign_eof -connect %s:443 -tls%s -servername %s.example.com -sess_%%s %s 2>&1"
@@ -97,7 +97,8 @@ class SniTest {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void the_exact_name_has_priority_over_a_wildcard_and_other_names_go_to_the_default_target(String vip) throws Exception {
+    void the_exact_name_has_priority_over_a_wildcard_and_other_names_go_to_the_default_target(String vip)
+            throws Exception {
         assertThat(sni.reached(vip, hello("Exact.A.test.", 0))).isEqualTo("exact");
         assertThat(sni.reached(vip, hello("other.a.test", 0))).isEqualTo("any");
         assertThat(sni.reached(vip, hello("two.labels.a.test", 0))).isEqualTo("default");
@@ -129,7 +130,7 @@ class SniTest {
     void this_host_can_be_the_target_or_the_client(String vip) throws Exception {
         for (int padding : List.of(0, 3000)) {
             assertThat(sni.reached(vip, hello("local.test", padding))).isEqualTo("local");
-            if (mode != XdpMode.NATIVE) { // which lo cannot run
+            if (mode != XdpMode.NATIVE) { // lo does not support native XDP
                 assertThat(Visit.reached(sni.site.balancer(), vip, SniSite.PORT, hello("exact.a.test", padding)))
                         .isEqualTo("exact");
             }
@@ -189,8 +190,8 @@ class SniTest {
 
     private void overBadWay(String vip, int megabytes) throws Exception {
         List<Host> ends = List.of(sni.client, sni.server);
-        // A server also discards right blocks: those of data that the client has dropped since, and of duplicates that
-        // it doubts.
+        // Prevent two cases in which a server discards valid SACK blocks: data that the client later drops, and D-SACKs
+        // that look dubious.
         sni.client.run("sysctl -qw net.ipv4.tcp_dsack=0 net.ipv4.tcp_rmem='4096 33554432 33554432'");
         long disordered = counted(sni.client, "TcpExtTCPOFOQueue");
         long discarded = counted(sni.server, "TcpExtTCPSACKDiscard");

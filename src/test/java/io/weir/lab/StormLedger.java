@@ -24,14 +24,14 @@ final class StormLedger {
         return history.get(port).size() - 1;
     }
 
-    /** All servers that were allowed since then. */
+    /** All servers that were allowed at any time since the given position in the history. */
     synchronized int allowedSince(int port, int then) {
         List<Integer> all = history.get(port);
         // The previous change may have been recorded but not applied when the connection was opened.
         return all.subList(Math.max(0, then - 1), all.size()).stream().reduce(0, (a, b) -> a | b);
     }
 
-    /** Whether the port had a proxy all the time since then. */
+    /** Whether the port has had a proxy continuously since the given position in the history. */
     synchronized boolean alwaysOpenSince(int port, int then) {
         List<Integer> all = history.get(port);
         return all.subList(Math.max(0, then - 1), all.size()).stream().allMatch(servers -> servers != 0);

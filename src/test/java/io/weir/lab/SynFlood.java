@@ -22,8 +22,8 @@ final class SynFlood {
     private SynFlood() {}
 
     /**
-     * @param syns how many were sent
-     * @param way how they were sent
+     * @param syns the number of SYNs sent
+     * @param way a description of the packet generator
      */
     record Sent(long syns, String way) {}
 
@@ -31,7 +31,8 @@ final class SynFlood {
     static Sent run(Host from, Host to, String device, String vip, int port, Duration duration, boolean withAcks) {
         byte[] program = program(from, to, device, vip, port, withAcks);
         return from.beside(() -> {
-            // A flood has a machine of its own, and would here be one among a hundred busy threads.
+            // Raise the flood's priority: a real flood has its own machine and does not compete with a hundred busy
+            // threads.
             Run.command(
                     "renice",
                     "-n",

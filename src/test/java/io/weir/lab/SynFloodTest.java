@@ -36,8 +36,8 @@ class SynFloodTest {
     private static final int BUSY = 100;
     private static final int NEWCOMERS = 32;
 
-    /** The time for three SYNs: at once, after one second and after three. */
-    private static final int PATIENCE_MS = 5_000;
+    /** Enough time for three SYNs, which are sent after 0, 1 and 3 seconds. */
+    private static final int TIMEOUT_MS = 5_000;
 
     @ParameterizedTest
     @EnumSource(names = {"NAT", "FULL_NAT"})
@@ -47,8 +47,7 @@ class SynFloodTest {
 
     @Test
     @Tag("slow")
-    void a_table_for_a_million_connections_survives_a_syn_flood()
-            throws Exception {
+    void a_table_for_a_million_connections_survives_a_syn_flood() throws Exception {
         flood(Settings.DEFAULT.withMaxConnections(1_000_000), Mode.NAT);
     }
 
@@ -57,7 +56,8 @@ class SynFloodTest {
     void forged_handshakes_in_direct_return_evict_no_connection_of_either_mode() throws Exception {
         try (Site site = Site.twoArm(2, Frames.WHOLE)) {
             Host flooder = flooder(site);
-            site.balancer().run("sysctl -qw net.ipv4.conf.all.accept_local=1"); // it is the servers' router too
+            // the balancer is also the servers' router
+            site.balancer().run("sysctl -qw net.ipv4.conf.all.accept_local=1");
             for (int number = 1; number <= 2; number++) {
                 site.serverHost(number).address("lo", Site.VIP_V4 + "/32");
                 Backend.start(site.serverHost(number), Site.name(number), Site.PORT);
@@ -71,7 +71,7 @@ class SynFloodTest {
                 servers.add(conversation.seen());
             }
             assertThat(weir.reload(weir.text(directAndNat(site, 1, 99))).status())
-                    .isZero(); // now only its record keeps a connection
+                    .isZero(); // from now on, only its flow record keeps a connection on its target
 
             SynFlood.Sent sent = SynFlood.run(flooder, site.balancer(), "flood", Site.VIP_V4, Site.PORT, FLOOD, true);
 
@@ -105,7 +105,7 @@ class SynFloodTest {
 
     private static void flood(Settings settings, Mode mode) throws Exception {
         try (Site site = Site.twoArm(2, Frames.WHOLE);
-                // Busy clients on virtual threads would keep the servers' virtual threads from taking new connections.
+                // Use platform threads: busy virtual threads would starve the servers' virtual threads.
                 ExecutorService clients =
                         Executors.newThreadPerTaskExecutor(Thread.ofPlatform().factory())) {
             Host flooder = flooder(site);
@@ -171,7 +171,10 @@ class SynFloodTest {
         }
     }
 
-    /** On the clients' cable, the flood would fill the queue, and their packets would be lost before they reach Weir. */
+    /**
+     * Adds a separate host for the flood. On the clients' link it would fill the queue, and client packets would be
+     * lost before they reach Weir.
+     */
     private static Host flooder(Site site) {
         Host flooder = site.lab().host("flooder");
         site.lab().link(site.balancer(), "flood", flooder, "eth0").withoutOffloads();
@@ -206,7 +209,7 @@ class SynFloodTest {
                     new java.net.InetSocketAddress(0).getAddress(),
                     Site.VIP_V4,
                     Site.PORT,
-                    PATIENCE_MS)) {
+                    TIMEOUT_MS)) {
                 conversation.seen();
                 succeeded.incrementAndGet();
             } catch (IOException failed) {

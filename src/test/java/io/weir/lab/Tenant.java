@@ -7,7 +7,9 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 
-/** A server behind an SNI route that knows no TLS. It says its name in a line, and sends back every byte: the hello too. */
+/**
+ * A server without TLS behind an SNI route. It sends its name on one line, then echoes every byte, including the hello.
+ */
 final class Tenant {
 
     private Tenant() {}
@@ -33,7 +35,7 @@ final class Tenant {
     private static void serve(Socket connection, String name) {
         try (connection) {
             connection.setTcpNoDelay(true);
-            connection.setSoTimeout(120_000); // a client that goes with its lab says nothing more
+            connection.setSoTimeout(120_000); // a client that is removed with its lab never closes the connection
             connection.getOutputStream().write((name + "\n").getBytes(US_ASCII));
             connection.getInputStream().transferTo(connection.getOutputStream());
         } catch (IOException clientLeft) {

@@ -44,7 +44,7 @@ final class TlsServers {
 
     private TlsServers() {}
 
-    /** @return the file with the key and the certificate, which serve clients too */
+    /** @return the file with the key and the certificate, which clients also use */
     static Path start(Host host) {
         Lab lab = host.lab();
         Path pem = lab.file("tls.pem");

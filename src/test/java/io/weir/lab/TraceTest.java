@@ -21,7 +21,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code weir trace} beside a node that forwards and denies. */
+/** Tests {@code weir trace} on a node that forwards some packets and denies others. */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class TraceTest {
@@ -76,7 +76,8 @@ class TraceTest {
     @ParameterizedTest
     @ValueSource(strings = {"tc", "generic", "native"})
     @Order(1)
-    void trace_shows_each_packet_before_and_after_translation_in_a_file_that_wireshark_reads(String mode) throws IOException {
+    void trace_shows_each_packet_before_and_after_translation_in_a_file_that_wireshark_reads(String mode)
+            throws IOException {
         weir.write(configuration(mode));
         console.post("reload", "");
         assertThat(console.get("interfaces").findValuesAsText("mode")).containsOnly(mode);
@@ -175,7 +176,7 @@ class TraceTest {
         return trace;
     }
 
-    /** The data path traces while its settings name a time in the future. */
+    /** Waits until no trace runs, that is, until the trace deadline in the settings map is 0. */
     private static void awaitNoTrace() {
         Await.until(
                 "the trace has ended",

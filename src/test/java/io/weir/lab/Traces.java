@@ -20,16 +20,10 @@ final class Traces {
 
     private Traces() {}
 
-    /**
-     * The kernel's ids of the pinned maps and links, and of all programs that use one of the maps.
-     *
-     * @param maps ids
-     * @param programs ids
-     * @param links ids
-     */
+    /** The kernel's ids of the pinned maps and links, and of all programs that use one of the maps. */
     record Numbers(Set<Integer> maps, Set<Integer> programs, Set<Integer> links) {
 
-        /** Those that still exist. The kernel frees them a little later than it reports. */
+        /** The ids that still exist. The kernel frees objects with a short delay. */
         Numbers remaining() {
             return new Numbers(present("map", maps), present("prog", programs), present("link", links));
         }
@@ -71,7 +65,7 @@ final class Traces {
         return new Numbers(maps, programs, links);
     }
 
-    /** The hooks, qdiscs and sysctls of a host, one a line. */
+    /** The hooks, qdiscs and sysctls of a host, one per line. */
     static List<String> of(Host host) {
         // Counters and timers are left out, because they change by themselves.
         return host.run("""

@@ -18,7 +18,7 @@ record Visit(Socket socket) implements AutoCloseable {
     private static final int PATIENCE_MS = (int) Await.LONG.toMillis();
     private static final int BLOCK = 1 << 16;
 
-    /** A ClientHello whose name stands behind so many bytes of padding. */
+    /** A ClientHello with the given number of padding bytes before the server name. */
     static byte[] hello(String name, int padding) {
         ByteBuffer out = ByteBuffer.allocate(65 + padding + name.length());
         out.put(new byte[] {22, 3, 1}).putShort((short) (out.remaining() - 2));
@@ -62,7 +62,7 @@ record Visit(Socket socket) implements AutoCloseable {
         socket.getOutputStream().write(bytes);
     }
 
-    /** Reads the tenant's name, behind which what was sent must come back. */
+    /** Reads the tenant's name, and checks that the sent bytes are echoed after it. */
     String tenant(byte[] sent) throws IOException {
         StringBuilder name = new StringBuilder();
         for (int next; (next = socket.getInputStream().read()) != '\n'; ) {
@@ -79,7 +79,7 @@ record Visit(Socket socket) implements AutoCloseable {
         assertThat(socket.getInputStream().readNBytes(bytes.length)).isEqualTo(bytes);
     }
 
-    /** Shows that the connection lives. */
+    /** Checks that the connection still works. */
     void exchange() throws IOException {
         byte[] bytes = new byte[100];
         new SplittableRandom().nextBytes(bytes);

@@ -20,7 +20,7 @@ final class Weir {
     private final Path pins;
     private final Path config;
 
-    /** @param name unique in the lab */
+    /** @param name a name that is unique in the lab */
     Weir(Host host, String name) {
         this.host = host;
         this.pins = host.lab().pins(name);
@@ -65,8 +65,8 @@ final class Weir {
     }
 
     /** Runs a command for this object's pin path, and returns its output. */
-    List<String> ask(String verb, String... options) {
-        List<String> words = new ArrayList<>(List.of(verb, "--pin-path", pins.toString()));
+    List<String> ask(String command, String... options) {
+        List<String> words = new ArrayList<>(List.of(command, "--pin-path", pins.toString()));
         words.addAll(List.of(options));
         return start(List.of(), words.toArray(String[]::new)).finish();
     }
@@ -90,7 +90,7 @@ final class Weir {
         return "";
     }
 
-    /** The packets with this reason since the data path was loaded. */
+    /** The number of packets counted under this reason since the data path was loaded. */
     long verdict(String reason) {
         long packets = 0;
         for (JsonNode verdict : status().path("verdicts")) {
@@ -105,7 +105,7 @@ final class Weir {
         return ask("detach");
     }
 
-    /** @param before a command that runs the program, as in {@code setpriv …} */
+    /** @param before a command that wraps the program, such as {@code setpriv …} */
     Program start(List<String> before, String... arguments) {
         List<String> words = new ArrayList<>(before);
         words.addAll(words(arguments));

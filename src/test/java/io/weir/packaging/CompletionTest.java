@@ -10,7 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The package's completion for bash, beside a node that is a script. */
+/** Tests the package's bash completion against a script that simulates a node. */
 class CompletionTest {
 
     private static final String HEALTH = """

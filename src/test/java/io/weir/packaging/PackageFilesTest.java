@@ -16,10 +16,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What the program writes for the package: manual pages, and the completion for bash, which that for zsh asks. */
+/**
+ * Tests the files that the program generates for the package: manual pages, and the bash completion, which the zsh
+ * completion also uses.
+ */
 class PackageFilesTest {
 
-    /** What zsh's completion system gives the function. */
+    /** A stub of the functions that zsh's completion system provides. */
     private static final String SYSTEM = """
             compadd() { print -r -- ${(P)2} }
             _files() { print files }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The Debian package, on a system of its own that boots with systemd. It takes some minutes. */
+/** Tests the Debian package on a separate system that boots with systemd. It takes several minutes. */
 @Tag("lab")
 @Tag("slow")
 class PackageTest {
@@ -27,9 +27,10 @@ class PackageTest {
     private Path directory;
 
     @Test
-    @Timeout(value = 15, unit = TimeUnit.MINUTES) // only ends a hang; beside other tests it takes eight
+    // only catches a hang; the test takes eight minutes beside other tests
+    @Timeout(value = 15, unit = TimeUnit.MINUTES)
     void the_package_installs_serves_reloads_reboots_upgrades_and_purges_on_a_fresh_debian() throws Exception {
-        // Each of the two keeps one processor busy.
+        // Each of the two tasks keeps one processor busy.
         try (ExecutorService beside = Executors.newSingleThreadExecutor()) {
             Future<String> debian = beside.submit(() -> run("bash", "-ec", DEBIAN));
             assertThat(run("./weir", "package")).contains("MiB");
@@ -41,10 +42,10 @@ class PackageTest {
         assertThat(run("src/test/machines/package.sh", packages[0].toString())).endsWith("nothing is left\n");
     }
 
-    /** Runs a command that must succeed, and returns what it said. */
+    /** Runs a command that must succeed, and returns its output. */
     private String run(String... words) throws IOException, InterruptedException {
         Path said = Files.createTempFile(directory, "said", "");
-        // Into a file: what it starts may hold a pipe open.
+        // Write to a file, because a child process could keep a pipe open.
         Process process = new ProcessBuilder(words)
                 .redirectErrorStream(true)
                 .redirectOutput(said.toFile())

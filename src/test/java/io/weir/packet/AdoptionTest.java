@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Flows that come from an earlier data path, while packets pass. */
+/** Tests the adoption of flows from an earlier data path while packets are being forwarded. */
 @KernelTest
 class AdoptionTest extends SurroundedTest {
 
@@ -33,7 +33,8 @@ class AdoptionTest extends SurroundedTest {
     @EnumSource(Family.class)
     void an_adopted_udp_flow_leaves_an_unavailable_target_even_if_its_last_check_time_is_unknown(Family family) {
         run(family, story -> {
-            long meaningless = story.path().tables().now() + 100L * Setup.HZ; // 0 looks like that for weeks
+            // a timestamp of 0 can appear to be in the future like this for weeks
+            long meaningless = story.path().tables().now() + 100L * Setup.HZ;
             assertThat(adopt(
                             story,
                             UDP,

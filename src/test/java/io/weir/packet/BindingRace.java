@@ -12,13 +12,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
-/** Clients send on while their targets answer, each side on a thread of its own and both at the same connection. */
+/**
+ * Clients keep sending while their targets answer. Each side has its own thread, and both work on the same connection
+ * at once.
+ */
 final class BindingRace {
 
     private static final int CONNECTIONS = 200;
     private static final int FIRST_PORT = 20_000;
-    private static final int ROUNDS =
-            2; // against the SYN-ACK, then against the acknowledgment of what was acknowledged
+
+    /** Client data races first with the SYN-ACK, then with the ACK of the replayed bytes. */
+    private static final int ROUNDS = 2;
+
     private static final int SEGMENTS = 4;
     private static final int SPINS = 5000; // bounded, since the other thread may have no processor
 
@@ -100,6 +105,6 @@ final class BindingRace {
                             .forEach(frame -> results.add(new Conversation.Flight(Conversation.Leg.FED, frame)));
                     return results;
                 },
-                work -> new Thread(work).start()); // which inherits the namespace
+                work -> new Thread(work).start()); // the new thread inherits the network namespace
     }
 }

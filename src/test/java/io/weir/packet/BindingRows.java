@@ -21,7 +21,7 @@ import io.weir.packet.Hellos.Outcome;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** From a hello that is read to a target that has it: answers, losses, refusals and limits. */
+/** Rows about connecting to the target after the hello was read: answers, losses, refusals and limits. */
 final class BindingRows {
 
     private BindingRows() {}
@@ -35,7 +35,7 @@ final class BindingRows {
     private static List<Row> answers() {
         return Stream.of(
                         Tenants.everywhere(
-                                "the target's answer brings it the hello, and what came behind that",
+                                "the target's SYN-ACK triggers the replay of the hello and of later data",
                                 (story, caller) -> {
                                     int hello = caller.stream.length;
                                     caller.calls();
@@ -66,7 +66,7 @@ final class BindingRows {
                                     caller.talks();
                                 }),
                         Tenants.everywhere(
-                                "a target's RST for another SYN refuses nothing",
+                                "a target's RST for another SYN is ignored",
                                 (story, caller) -> {
                                     caller.calls();
                                     story.target(caller.ofTarget(RST | ACK, 0, 1, 0))
@@ -109,7 +109,7 @@ final class BindingRows {
                             caller.isAnswered();
                         }),
                         Tenants.everywhere(
-                                "a target's refusal reaches the client with the very number that it waits for",
+                                "a target's refusal reaches the client with exactly the sequence number that it expects",
                                 (story, caller) -> {
                                     caller.next().connects();
                                     caller.calls();
@@ -121,7 +121,7 @@ final class BindingRows {
                                             .isEmpty();
                                     story.ticksAfter(60);
                                 }),
-                        Tenants.everywhere("a target that resets gets no more replays", (story, caller) -> {
+                        Tenants.everywhere("replays stop when the target resets", (story, caller) -> {
                             caller.isReplayed(50);
                             Packet reset = caller.ofTarget(RST, 0, 0, 0);
                             caller.receives(
@@ -129,7 +129,7 @@ final class BindingRows {
                             story.ticksAfter(60);
                         }),
                         Tenants.everywhere(
-                                "a target's small segments are told to this client, and offered to the next",
+                                "a target's small MSS is reported to this client and offered to the next",
                                 (story, caller) -> {
                                     caller.targetOptions = new SynOptions(1300, true, 7);
                                     caller.saying(ClientHello.ofLength(1400), TARGET)
@@ -155,7 +155,7 @@ final class BindingRows {
     private static List<Row> losses() {
         return List.of(
                 Tenants.row(
-                        "a hello does for a lost ACK, but a later segment does not",
+                        "a hello replaces a lost ACK, but a later segment does not",
                         (story, caller) -> {
                             caller.getsCookie();
                             story.client(caller.bytes(50, 60)).dropped(HELLO_DROPPED);
@@ -164,7 +164,7 @@ final class BindingRows {
                         },
                         HELLO_DROPPED),
                 Tenants.row(
-                        "bytes behind seven gaps are kept, and those behind an eighth come again",
+                        "data after seven gaps is buffered, and data after an eighth must be retransmitted",
                         (story, caller) -> {
                             caller.opens();
                             for (int at = 10; at <= 70; at += 10) {
@@ -176,7 +176,7 @@ final class BindingRows {
                         },
                         HELLO_DROPPED),
                 Tenants.row(
-                        "the target gets the name that was read, whatever is sent in its place later",
+                        "the target gets the name that was read, even if the client retransmits other bytes",
                         (story, caller) -> {
                             caller.calls();
                             story.client(caller.saying(ClientHello.of("evil.example.com"), TARGET)
@@ -185,7 +185,7 @@ final class BindingRows {
                             caller.saying(ClientHello.of(Tenants.NAME), TARGET).isAnswered();
                         }),
                 Tenants.row(
-                        "without the tick, the client's own retransmission repeats the SYN: elsewhere, if the target has left",
+                        "without the timer, the client's retransmission repeats the SYN, to another target if the first is gone",
                         (story, caller) -> {
                             caller.calls();
                             story.node(setup -> setup.sending(Tenants.EXACT_GROUP, THIRD_TARGET)
@@ -213,7 +213,7 @@ final class BindingRows {
                             .isOne();
                 }),
                 Tenants.row(
-                        "a hello that was evicted after its SYN begins again with the client's repetition",
+                        "a hello that was evicted after its SYN restarts with the client's retransmission",
                         (story, caller) -> {
                             caller.calls();
                             story.path().hellos().clear();
@@ -222,7 +222,7 @@ final class BindingRows {
                             caller.isAnswered();
                         },
                         HELLO_DROPPED),
-                Tenants.row("one that has given way behind the target's answer is not missed", (story, caller) -> {
+                Tenants.row("evicting a hello after the target's answer does no harm", (story, caller) -> {
                     caller.isReplayed(50);
                     story.path().hellos().clear();
                     caller.isSettled();
@@ -232,7 +232,7 @@ final class BindingRows {
     private static List<Row> refusals() {
         return List.of(
                 Tenants.row(
-                        "a silent target gets the SYN ever more rarely, and then the client is reset as often as it asks",
+                        "the SYN to a silent target backs off, and finally each client packet gets a reset",
                         (story, caller) -> {
                             caller.calls();
                             for (int pause = 1; pause <= 8; pause *= 2) {
@@ -245,7 +245,7 @@ final class BindingRows {
                         Reason.TARGET_SILENT,
                         CONNECTION_UNKNOWN),
                 Tenants.row(
-                        "the client is reset if its target never takes the replay",
+                        "the client is reset if its target never acknowledges the replay",
                         (story, caller) -> {
                             caller.isReplayed(50);
                             story.later(Setup.SYN_SECONDS + 1);
@@ -253,7 +253,7 @@ final class BindingRows {
                             story.ticksAfter(60);
                         },
                         Reason.TARGET_SILENT),
-                Tenants.row("a client's RST reaches the target that is being called", (story, caller) -> {
+                Tenants.row("a client's RST reaches the target during the target's handshake", (story, caller) -> {
                     caller.calls();
                     caller.asks(caller.segment(RST, caller.stream.length, caller.stream.length));
                     assertThat(story.halfOpen(CLIENT, VIP, Transport.TCP)).isEmpty();
@@ -271,7 +271,7 @@ final class BindingRows {
                         },
                         Reason.NO_TARGET),
                 Tenants.row(
-                        "with :reject its client is reset, while other names are served",
+                        "with :reject a client whose name has no target is reset, while other names are served",
                         (story, caller) -> {
                             RejectRows.nobody(story);
                             caller.next().connects();
@@ -286,7 +286,7 @@ final class BindingRows {
     private static List<Row> limits() {
         return List.of(
                 Tenants.row(
-                        "only a proven client uses up its limit, and gets no cookie beyond it",
+                        "only a verified client uses up its rate limit, and gets no cookie beyond it",
                         (story, caller) -> {
                             story.node(setup -> setup.withLimits(RateLimits.ofSources(new Rate(1, 1))));
                             caller.next().getsCookie();
@@ -297,7 +297,7 @@ final class BindingRows {
                         },
                         Reason.SOURCE_LIMITED),
                 Tenants.row(
-                        "a hello beyond its target's limit waits for its turn",
+                        "a hello waits while its target's rate limit is exceeded",
                         (story, caller) -> {
                             story.node(setup -> setup.withLimits(RateLimits.ofTargets(new Rate(1, 1))));
                             caller.next().connects();
@@ -308,7 +308,7 @@ final class BindingRows {
                         },
                         Reason.TARGET_LIMITED),
                 Tenants.row(
-                        "a limit of handshakes holds back the answer to a call",
+                        "a handshake rate limit delays the target's SYN-ACK",
                         (story, caller) -> {
                             story.node(setup ->
                                     setup.withLimits(RateLimits.ofTargets(new Rate(1, 1, Rate.Count.HANDSHAKES))));

@@ -18,16 +18,16 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Keeps room below the verifier's limits of 512 bytes of stack and 8 frames, for new code and for other compilers. Counts as Linux
- * 6.1 does in {@code check_max_stack_depth}. A callback counts on top of the function that takes its address, which for a timer's is
- * more than the kernel asks.
+ * Keeps a margin below the verifier's limits of 512 bytes of stack and 8 frames, for new code and other compilers. The
+ * calculation follows {@code check_max_stack_depth} of Linux 6.1. A callback is added to the function that takes its
+ * address, which is stricter than the kernel for timer callbacks.
  */
 class CallDepthTest {
 
     private static final int MAX_BYTES = 384;
     private static final int MAX_FRAMES = 6;
 
-    /** Before 6.9, each frame counts as a multiple of this, and an empty one too. */
+    /** Before Linux 6.9, each frame is rounded up to a multiple of this size, even an empty frame. */
     private static final int FRAME_UNIT = 32;
 
     private static final int FRAME_POINTER = 10;
@@ -97,7 +97,7 @@ class CallDepthTest {
                         "160 bytes in 4 frames: program(40) > callback(0) > middle(0) > leaf(8)");
     }
 
-    /** Of each program, the chain with the most bytes and that with the most frames. */
+    /** For each program, the call chain that uses the most stack and the one with the most frames. */
     private static List<Chain> deepest(byte[] object) {
         BpfElf elf = new BpfElf(object);
         Comparator<Chain> byBytes = Comparator.comparingInt(Chain::bytes);
@@ -120,7 +120,7 @@ class CallDepthTest {
         return new Chain(Stream.concat(Stream.of(own), below.frames().stream()).toList());
     }
 
-    /** The lowest address that is reached from the frame pointer: by a load or store, or by a copy with a constant added. */
+    /** The stack size: the lowest offset from the frame pointer that a load, a store or pointer arithmetic reaches. */
     private static int stackBytes(List<Instruction> code) {
         boolean[] isFramePointer = new boolean[FRAME_POINTER + 1];
         isFramePointer[FRAME_POINTER] = true;

@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * A row's connection to a listener with SNI routes: its packets as each end knows them, and its usual steps. A row sets the fields
- * in which it differs. Places in a stream count from its first byte.
+ * A test connection to a listener with SNI routes. Builds its packets as each end sees them, and runs its common steps.
+ * A row overrides fields as needed. Stream offsets count from the first data byte.
  */
 final class Caller {
 
@@ -94,19 +94,19 @@ final class Caller {
         return bytes(0, stream.length);
     }
 
-    /** A segment that the data path writes in the client's name. */
+    /** A segment that the data path generates on behalf of the client. */
     Packet fed(int from, int to) {
         return bytes(from, to).withIdentification(0);
     }
 
-    /** The whole stream in such segments. */
+    /** The client's whole stream as generated segments of the given size. */
     List<Packet> replay(int size) {
         return IntStream.iterate(0, at -> at == 0 || at < stream.length, at -> at + size)
                 .mapToObj(at -> fed(at, Math.min(stream.length, at + size)))
                 .toList();
     }
 
-    /** The SYN that the data path writes in the client's name. */
+    /** The SYN that the data path sends to the target on behalf of the client. */
     Packet call() {
         return ofClient(
                         SYN,
@@ -153,7 +153,7 @@ final class Caller {
         return ofTarget(SYN | ACK, -1, 0, 0);
     }
 
-    /** A client's packet with the numbers that its target knows. */
+    /** A client's packet with sequence numbers translated for the target. */
     Packet forTarget(Packet packet) {
         Tcp tcp = (Tcp) packet.transport();
         return packet.with(new Tcp(
@@ -167,7 +167,7 @@ final class Caller {
                 tcp.data()));
     }
 
-    /** A target's packet with the numbers that its client knows. */
+    /** A target's packet with sequence numbers translated for the client. */
     Packet forClient(Packet packet) {
         Tcp tcp = (Tcp) packet.transport();
         int room = options.scales() ? (tcp.window() << targetOptions.shift()) >> OFFERED_SCALE : tcp.window();
@@ -192,7 +192,7 @@ final class Caller {
         step.answered(SYN_ANSWERED, cookieSynAck().frame());
     }
 
-    /** The handshake with the data path. */
+    /** Completes the client's handshake with the data path. */
     void opens() {
         getsCookie();
         story.client(bytes(0, 0)).dropped(HELLO_TAKEN);
@@ -206,7 +206,7 @@ final class Caller {
                 .answered(HELLO_TAKEN, RejectRows.answer(segment, ack).frame());
     }
 
-    /** Expects that a packet has become the first SYN to the target. */
+    /** Expects that a packet was turned into the first SYN to the target. */
     void calls(Step step) {
         step.counting(target, Count.SYNS).sent(story.forwarded(call(), target));
     }
@@ -233,19 +233,21 @@ final class Caller {
         return step.counting(target, Count.HANDSHAKES).confirming(target);
     }
 
-    /** Expects that a packet is taken and makes these come in, which then reach the target. */
+    /** Expects that a packet is consumed and triggers the replay of these segments, which then reach the target. */
     void replays(Step step, List<Packet> segments) {
         step.feeding(segments).dropped(HELLO_TAKEN);
         segments.forEach(this::asks);
     }
 
-    /** The target answers a connection of which nothing was acknowledged, and the two talk. */
+    /**
+     * The target accepts a connection for which the data path has acknowledged no data, and both ends exchange data.
+     */
     void isAnswered() {
         replays(confirmed(story.target(synAck())), replay(offeredMss));
         talks();
     }
 
-    /** The target acknowledges the whole replay, and the two talk. */
+    /** The target acknowledges the whole replay, and both ends exchange data. */
     void isSettled() {
         Packet ack = ofTarget(ACK, 0, stream.length, 0);
         receives(confirmed(story.target(ack)), ack);
@@ -267,7 +269,7 @@ final class Caller {
         return ofTarget(ACK | PSH, 0, stream.length, 99);
     }
 
-    /** What the client says to them. */
+    /** The client's reply to {@link #response}. */
     Packet request() {
         return ofClient(ACK | PSH, stream.length, cookie + 100, window, NOTHING, ClientHello.noise(33));
     }
@@ -293,7 +295,10 @@ final class Caller {
         story.leaves(step, story.returned(forClient(packet), vip, CLIENT));
     }
 
-    /** The tick finds its time up, no sooner than after so many seconds. Returns the step of the segment that it makes. */
+    /**
+     * Checks that the timer fires for this connection after the given seconds and no sooner. Returns the step of the
+     * segment that the timer generates.
+     */
     Step isWokenAfter(double seconds) {
         Packet wakeup = fed(stream.length, stream.length);
         story.ticksAfter(seconds - 0.1);

@@ -30,7 +30,7 @@ final class ChoiceRows {
 
     static List<Row> all() {
         return List.of(
-                Row.of("the slot is the one that the node computes too", story -> {
+                Row.of("the data path computes the same slot as the node", story -> {
                     Role[] turns = {TARGET, OTHER_TARGET, THIRD_TARGET, OTHER_TARGET, TARGET};
                     story.weights(turns);
                     for (int port = 5000; port < 5040; port++) {
@@ -41,7 +41,7 @@ final class ChoiceRows {
                         story.client(syn).counting(chosen, Count.SYNS).sent(story.forwarded(syn, chosen));
                     }
                 }),
-                Row.of("with a hash seed only who knows it can compute the slot", story -> {
+                Row.of("the slot cannot be predicted without the hash seed", story -> {
                     HashSeed seed = new HashSeed("known to the nodes alone");
                     story.node(setup -> setup.withGuards(new Settings.Guards(false, Optional.of(seed))));
                     Role[] turns = {TARGET, OTHER_TARGET, THIRD_TARGET, OTHER_TARGET, TARGET};
@@ -131,7 +131,7 @@ final class ChoiceRows {
                     Packet any = story.syn(FAR_CLIENT, VIP);
                     story.client(any).counting(Count.SYNS).sent(story.forwarded(any));
                 }),
-                Row.of("a source route is its proxy's alone", story -> {
+                Row.of("a source route applies only to its own proxy", story -> {
                     story.node(setup -> setup.with(route(story, Setup.PROXY, CLIENT, 24, 64, Setup.OTHER_GROUP))
                             .with(route(story, Setup.OTHER_PROXY, FAR_CLIENT, 24, 64, 2))
                             .with(Setup.vip(OTHER_VIP, story.family(), Setup.OTHER_PROXY, Setup.GROUP))
@@ -142,13 +142,13 @@ final class ChoiceRows {
                     Packet far = story.syn(FAR_CLIENT, OTHER_VIP);
                     story.client(far).counting(THIRD_TARGET, Count.SYNS).sent(story.forwarded(far, THIRD_TARGET));
                 }),
-                Row.of("a source route whose targets are all gone falls back on nobody", story -> {
+                Row.of("a source route without targets does not fall back to the default", story -> {
                             story.node(
                                     setup -> setup.with(route(story, Setup.PROXY, CLIENT, 24, 64, Setup.OTHER_GROUP)));
                             story.client(story.syn(CLIENT, VIP)).dropped(Reason.NO_TARGET);
                         })
                         .counting(Reason.NO_TARGET),
-                Row.of("a VIP's listener comes before one of the interface", story -> {
+                Row.of("a VIP listener has priority over an interface listener", story -> {
                     story.node(setup -> setup.with(new Setup.Listener(
                                     Optional.empty(),
                                     Side.CLIENTS,
@@ -164,7 +164,7 @@ final class ChoiceRows {
                     Packet other = story.syn(CLIENT, OTHER_VIP);
                     story.client(other).counting(OTHER_TARGET, Count.SYNS).sent(story.forwarded(other, OTHER_TARGET));
                 }),
-                Row.of("a client's port that is also a target's port misleads nobody", story -> {
+                Row.of("a client port that equals a target's port is handled correctly", story -> {
                     Packet syn = story.syn(CLIENT, VIP).outOf(CLIENT.address(story.family()), TARGET.port());
                     story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
                     Packet synAck = story.synAck(TARGET, CLIENT).toward(CLIENT.address(story.family()), TARGET.port());

@@ -21,20 +21,20 @@ public final class ClientHello {
 
     private ClientHello() {}
 
-    /** A short one, which ends with its name. */
+    /** A short hello that ends with the server name. */
     public static byte[] of(String name) {
         return records(message(name(name)), RECORD_MOST);
     }
 
-    /** One of so many bytes, which ends with {@link Tenants#NAME}. */
+    /** A hello of the given length that ends with {@link Tenants#NAME}. */
     static byte[] ofLength(int bytes) {
         int second = bytes > RECORD_MOST + 5 ? 5 : 0;
         return records(message(filler(bytes - of(Tenants.NAME).length - 4 - second), name(Tenants.NAME)), RECORD_MOST);
     }
 
     /**
-     * A message as browsers send it: GREASE (RFC 8701), a key share of this size and an encrypted hello, in any order. The last holds
-     * what looks like a name of another route.
+     * A hello like a browser's: GREASE (RFC 8701), a key share of the given size and an encrypted hello, in random
+     * order. The encrypted hello contains a decoy that looks like the name of another route.
      */
     static byte[] ofBrowser(String name, int keyShare, Random random) {
         List<byte[]> extensions = new ArrayList<>(List.of(
@@ -48,7 +48,7 @@ public final class ClientHello {
         return message(extensions.toArray(byte[][]::new));
     }
 
-    /** Without extensions it lacks their length too, as before TLS 1.2. */
+    /** Builds the handshake message. Without extensions, their length field is omitted too, as before TLS 1.2. */
     static byte[] message(byte[]... extensions) {
         byte[] ciphers = {0x2a, 0x2a, 0x13, 1, 0x13, 2};
         return join(
@@ -63,7 +63,7 @@ public final class ClientHello {
                         extensions.length == 0 ? new byte[0] : vector(join(extensions)))));
     }
 
-    /** A message in records with at most so many of its bytes each. */
+    /** Splits a message into TLS records with at most {@code size} bytes of payload each. */
     static byte[] records(byte[] message, int size) {
         ByteArrayOutputStream records = new ByteArrayOutputStream();
         for (int at = 0; at < message.length; at += size) {
@@ -81,7 +81,7 @@ public final class ClientHello {
         return extension(KEY_SHARE, noise(bytes));
     }
 
-    /** Bytes without a period, so that one in a wrong place shows. */
+    /** Bytes without a repeating pattern, so that a misplaced byte is detected. */
     static byte[] noise(int count) {
         byte[] bytes = new byte[count];
         new Random(count).nextBytes(bytes);

@@ -18,13 +18,13 @@ final class ClockRows {
 
     static List<Row> all() {
         return List.of(
-                Row.of("a UDP flow noted a tick ahead of this CPU keeps its target", story -> {
+                Row.of("a UDP flow with a timestamp one tick in the future keeps its target", story -> {
                     story.exchange();
                     story.weights(OTHER_TARGET);
                     story.later(AHEAD);
                     story.asks(story.udp(CLIENT, VIP));
                 }),
-                Row.of("a half-open UDP flow noted a tick ahead of this CPU keeps its target", story -> {
+                Row.of("a half-open UDP flow with a timestamp one tick in the future keeps its target", story -> {
                     story.asks(story.udp(CLIENT, VIP));
                     story.weights(OTHER_TARGET);
                     story.later(AHEAD);
@@ -38,7 +38,7 @@ final class ClockRows {
                     story.later(AHEAD);
                     story.asks(syn);
                 }),
-                Row.of("a SYN on a flow noted a tick ahead of this CPU goes on with it", story -> {
+                Row.of("a SYN continues a flow whose timestamp is one tick in the future", story -> {
                     story.handshake();
                     story.weights(OTHER_TARGET);
                     story.later(AHEAD);

@@ -37,7 +37,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Connections that close or are deleted while another node carries them, and the endpoint probes that find unreported closes. */
+/**
+ * Tests connections that close or are deleted while another node owns them, and the endpoint probes that detect
+ * unreported closes.
+ */
 @KernelTest
 class ClosedElsewhereTest extends SurroundedTest {
 

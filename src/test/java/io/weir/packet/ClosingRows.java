@@ -47,7 +47,7 @@ final class ClosingRows {
                             assertStates(story, State.CLOSING, FIN_CLIENT | FIN_TARGET | OVER);
                         })
                         .everywhere(),
-                Row.of("a SYN on a closing flow chooses afresh and takes its place", story -> {
+                Row.of("a SYN on a closing flow chooses a new target and replaces the flow", story -> {
                             closed(story);
                             story.weights(OTHER_TARGET);
                             Packet syn = story.syn(CLIENT, VIP);
@@ -76,7 +76,7 @@ final class ClosingRows {
                                     .isEqualTo(State.ESTABLISHED);
                         })
                         .everywhere(),
-                Row.of("a client's port whose flow is over is answered for the VIP it speaks to next", story -> {
+                Row.of("a client port whose flow has ended can be used with another VIP", story -> {
                             closed(story);
                             otherVip(story);
                             Packet syn = story.syn(CLIENT, OTHER_VIP);
@@ -93,25 +93,28 @@ final class ClosingRows {
                             story.leaves(story.target(data), story.returned(data, OTHER_VIP, CLIENT));
                         })
                         .everywhere(),
-                Row.of("and is refused for it", story -> {
-                            closed(story);
-                            otherVip(story);
-                            Packet syn = story.syn(CLIENT, OTHER_VIP);
-                            story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
-                            Packet reset = story.tcp(TARGET, CLIENT, RST | ACK);
-                            story.leaves(
-                                    story.target(reset).counting(Count.HANDSHAKE_RESETS),
-                                    story.returned(reset, OTHER_VIP, CLIENT));
-                            story.answers(story.tcp(TARGET, CLIENT, FIN | ACK));
-                        })
+                Row.of(
+                                "a client port whose flow has ended receives a refusal from the next VIP that it connects to",
+                                story -> {
+                                    closed(story);
+                                    otherVip(story);
+                                    Packet syn = story.syn(CLIENT, OTHER_VIP);
+                                    story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
+                                    Packet reset = story.tcp(TARGET, CLIENT, RST | ACK);
+                                    story.leaves(
+                                            story.target(reset).counting(Count.HANDSHAKE_RESETS),
+                                            story.returned(reset, OTHER_VIP, CLIENT));
+                                    story.answers(story.tcp(TARGET, CLIENT, FIN | ACK));
+                                })
                         .everywhere(),
                 Row.of(
-                                "a flow that its target has not ended keeps its replies when its port begins with another VIP",
+                                "a flow that its target has not ended keeps its replies when its port connects to another VIP",
                                 story -> {
                                     story.handshake();
                                     story.answers(story.tcp(TARGET, CLIENT, FIN | ACK));
                                     story.asks(story.tcp(
-                                            CLIENT, VIP, FIN | ACK, 7, 7)); // forged: the client goes on sending
+                                            // the FIN was forged, and the client continues to send
+                                            CLIENT, VIP, FIN | ACK, 7, 7));
                                     assertStates(story, State.CLOSING, FIN_CLIENT | FIN_TARGET);
                                     otherVip(story);
                                     Packet syn = story.syn(CLIENT, OTHER_VIP);
@@ -140,7 +143,7 @@ final class ClosingRows {
                                     story.answers(story.tcp(TARGET, CLIENT, RST));
                                 })
                         .everywhere(),
-                Row.of("RST of the target after that closes the flow and is not early", story -> {
+                Row.of("a later RST of the target closes the flow and is not counted as early", story -> {
                     story.handshake();
                     story.later(2);
                     story.answers(story.tcp(TARGET, CLIENT, RST));
@@ -165,19 +168,21 @@ final class ClosingRows {
                             assertStates(story, State.ESTABLISHED, 0);
                         })
                         .everywhere(),
-                Row.of("nor do they from the clients' side in the name of the target", story -> {
-                            story.handshake();
-                            story.weights(OTHER_TARGET);
-                            story.asks(story.tcp(CLIENT, VIP, FIN | ACK));
-                            for (int flags : new int[] {RST, FIN | ACK}) {
-                                Packet forged = story.tcp(TARGET, CLIENT, flags);
-                                story.leaves(
-                                        story.here(Side.CLIENTS, forged).noting(Reason.REPLY_UNPROVEN),
-                                        story.returned(forged));
-                            }
-                            assertStates(story, State.ESTABLISHED, FIN_CLIENT);
-                            story.asks(story.syn(CLIENT, VIP));
-                        })
+                Row.of(
+                                "a RST and a SYN forged with the target's address on the clients' side do not move a flow",
+                                story -> {
+                                    story.handshake();
+                                    story.weights(OTHER_TARGET);
+                                    story.asks(story.tcp(CLIENT, VIP, FIN | ACK));
+                                    for (int flags : new int[] {RST, FIN | ACK}) {
+                                        Packet forged = story.tcp(TARGET, CLIENT, flags);
+                                        story.leaves(
+                                                story.here(Side.CLIENTS, forged).noting(Reason.REPLY_UNPROVEN),
+                                                story.returned(forged));
+                                    }
+                                    assertStates(story, State.ESTABLISHED, FIN_CLIENT);
+                                    story.asks(story.syn(CLIENT, VIP));
+                                })
                         .everywhere()
                         .counting(Reason.REPLY_UNPROVEN),
                 Row.of(
@@ -195,7 +200,7 @@ final class ClosingRows {
                                     assertStates(story, State.ESTABLISHED, FIN_TARGET);
                                 })
                         .everywhere(),
-                Row.of("when that target refuses it, its next SYN chooses afresh", story -> {
+                Row.of("if the target refuses a reused client port, the next SYN chooses a new target", story -> {
                             story.handshake();
                             story.later(2);
                             story.weights(OTHER_TARGET);
@@ -216,24 +221,26 @@ final class ClosingRows {
                             assertStates(story, State.CLOSING, FIN_TARGET | RESET);
                         })
                         .everywhere(),
-                Row.of("after that a SYN still goes to the target: the client may be sending, and be forged", story -> {
-                            for (int flags : new int[] {FIN | ACK, RST}) {
-                                story.path().tables().clear();
-                                story.weights(TARGET);
-                                story.handshake();
-                                story.answers(story.tcp(TARGET, CLIENT, FIN | ACK));
-                                story.weights(OTHER_TARGET);
-                                story.asks(story.tcp(CLIENT, VIP, flags));
-                                story.asks(story.syn(CLIENT, VIP));
-                                story.later(1.2);
-                                story.asks(story.syn(CLIENT, VIP));
-                                story.asks(story.tcp(CLIENT, VIP, ACK));
-                                story.answers(story.tcp(TARGET, CLIENT, ACK));
-                                assertThat(story.flow(CLIENT, VIP, TCP)).isPresent();
-                            }
-                        })
+                Row.of(
+                                "a SYN after the target's FIN and the client's RST keeps its target, because the RST may be forged",
+                                story -> {
+                                    for (int flags : new int[] {FIN | ACK, RST}) {
+                                        story.path().tables().clear();
+                                        story.weights(TARGET);
+                                        story.handshake();
+                                        story.answers(story.tcp(TARGET, CLIENT, FIN | ACK));
+                                        story.weights(OTHER_TARGET);
+                                        story.asks(story.tcp(CLIENT, VIP, flags));
+                                        story.asks(story.syn(CLIENT, VIP));
+                                        story.later(1.2);
+                                        story.asks(story.syn(CLIENT, VIP));
+                                        story.asks(story.tcp(CLIENT, VIP, ACK));
+                                        story.answers(story.tcp(TARGET, CLIENT, ACK));
+                                        assertThat(story.flow(CLIENT, VIP, TCP)).isPresent();
+                                    }
+                                })
                         .everywhere(),
-                Row.of("a target that takes a SYN after FIN of both sides begins anew", story -> {
+                Row.of("a target that accepts a SYN after FIN of both sides starts a new connection", story -> {
                             story.handshake();
                             story.answers(story.tcp(TARGET, CLIENT, FIN | ACK));
                             story.asks(story.tcp(CLIENT, VIP, FIN | ACK));
@@ -243,23 +250,25 @@ final class ClosingRows {
                             assertStates(story, State.ESTABLISHED, 0);
                         })
                         .everywhere(),
-                Row.of("once the target acknowledges the client's FIN after its own, a SYN chooses afresh", story -> {
-                            story.handshake();
-                            story.answers(story.tcp(TARGET, CLIENT, FIN | ACK));
-                            story.asks(story.tcp(CLIENT, VIP, FIN | ACK));
-                            story.answers(story.tcp(TARGET, CLIENT, ACK));
-                            assertStates(story, State.CLOSING, FIN_CLIENT | FIN_TARGET);
-                            story.answers(taking(story, ACK));
-                            assertStates(story, State.CLOSING, FIN_CLIENT | FIN_TARGET | OVER);
-                            story.weights(OTHER_TARGET);
-                            Packet syn = story.syn(CLIENT, VIP);
-                            story.client(syn)
-                                    .ending(TARGET)
-                                    .counting(OTHER_TARGET, Count.SYNS)
-                                    .sent(story.forwarded(syn, OTHER_TARGET));
-                        })
+                Row.of(
+                                "once the target acknowledges the client's FIN after its own, a SYN chooses a new target",
+                                story -> {
+                                    story.handshake();
+                                    story.answers(story.tcp(TARGET, CLIENT, FIN | ACK));
+                                    story.asks(story.tcp(CLIENT, VIP, FIN | ACK));
+                                    story.answers(story.tcp(TARGET, CLIENT, ACK));
+                                    assertStates(story, State.CLOSING, FIN_CLIENT | FIN_TARGET);
+                                    story.answers(taking(story, ACK));
+                                    assertStates(story, State.CLOSING, FIN_CLIENT | FIN_TARGET | OVER);
+                                    story.weights(OTHER_TARGET);
+                                    Packet syn = story.syn(CLIENT, VIP);
+                                    story.client(syn)
+                                            .ending(TARGET)
+                                            .counting(OTHER_TARGET, Count.SYNS)
+                                            .sent(story.forwarded(syn, OTHER_TARGET));
+                                })
                         .everywhere(),
-                Row.of("but not when somebody else says so", story -> {
+                Row.of("a forged acknowledgment of the client's FIN does not let a SYN choose a new target", story -> {
                             story.handshake();
                             story.answers(story.tcp(TARGET, CLIENT, FIN | ACK));
                             story.asks(story.tcp(CLIENT, VIP, FIN | ACK));
@@ -272,7 +281,7 @@ final class ClosingRows {
                         })
                         .everywhere()
                         .counting(Reason.REPLY_UNPROVEN),
-                Row.of("data a second after an RST shows that nothing came of it", story -> {
+                Row.of("data a second after an RST reopens the flow", story -> {
                             story.handshake();
                             story.later(2);
                             story.answers(story.tcp(TARGET, CLIENT, RST));
@@ -283,7 +292,7 @@ final class ClosingRows {
                             assertStates(story, State.ESTABLISHED, 0);
                         })
                         .everywhere(),
-                Row.of("the same after an RST of the client", story -> {
+                Row.of("data a second after an RST of the client shows that the RST was forged", story -> {
                             story.handshake();
                             story.asks(story.tcp(CLIENT, VIP, RST));
                             story.asks(story.tcp(CLIENT, VIP, ACK));

@@ -17,7 +17,10 @@ import io.weir.packet.Hellos.Outcome;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Two connections with the same ends at a listener with SNI routes: a proven one replaces the other, a forged one does nothing. */
+/**
+ * Rows about two connections with the same addresses and ports at an SNI listener. A verified connection replaces the
+ * earlier one; a forged one has no effect.
+ */
 final class ContestRows {
 
     private ContestRows() {}
@@ -43,14 +46,14 @@ final class ContestRows {
                             next.isAnswered();
                         },
                         HELLO_DROPPED),
-                Tenants.row("a proven handshake ends an established flow, at its target too", (story, caller) -> {
+                Tenants.row("a verified handshake ends an established flow, also at its target", (story, caller) -> {
                     caller.connects();
                     Caller next = caller.successor();
                     next.getsCookie();
                     story.client(next.bytes(0, 0)).ending(TARGET).dropped(HELLO_TAKEN);
                     displaces(story, next, caller);
                 }),
-                Tenants.row("it ends a peer's flow in the same way", (story, caller) -> {
+                Tenants.row("a verified handshake ends a replicated flow", (story, caller) -> {
                     SpliceRows.isCarriedByPeer(story, caller);
                     Caller next = caller.successor();
                     next.opens();
@@ -58,7 +61,7 @@ final class ContestRows {
                     assertThat(story.path().tables().read().shadows()).isEmpty();
                 }),
                 Tenants.row(
-                        "also one that has become this node's since the SYN",
+                        "a verified handshake ends a replicated flow that was promoted after the SYN",
                         (story, caller) -> {
                             SpliceRows.isCarriedByPeer(story, caller);
                             Caller next = caller.successor();
@@ -69,7 +72,7 @@ final class ContestRows {
                         },
                         Reason.PROMOTED),
                 Tenants.row(
-                        "it ends a guest in the same way",
+                        "a verified handshake ends a flow that found no room in the table",
                         (story, caller) -> {
                             SpliceRows.becomesGuest(story, caller);
                             story.node(setup -> setup.withFull(Row.ROOMY));
@@ -78,7 +81,7 @@ final class ContestRows {
                             displaces(story, next, caller);
                         },
                         Reason.TABLE_FULL),
-                Tenants.row("it takes the place of a hello, of which no byte is left", (story, caller) -> {
+                Tenants.row("a verified handshake replaces a pending hello and all its bytes", (story, caller) -> {
                     caller.saying(ClientHello.of("a-longer-name.example.com"), THIRD_TARGET)
                             .opens();
                     caller.isAcknowledged(caller.bytes(0, caller.stream.length - 1), caller.stream.length - 1);
@@ -88,17 +91,19 @@ final class ContestRows {
                             story.client(next.hello()).reading(Outcome.ROUTED).reading(Outcome.ABANDONED));
                     next.isAnswered();
                 }),
-                Tenants.row("behind the last SNI route a plain connection replaces a spliced one", (story, caller) -> {
-                    caller.connects();
-                    story.node(setup -> setup.withNames().sending(Setup.GROUP, TARGET));
-                    closes(caller);
-                    Packet syn = story.syn(CLIENT, VIP);
-                    story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
-                    story.answers(story.synAck(TARGET, CLIENT));
-                    Packet ack = story.tcp(CLIENT, VIP, ACK);
-                    caller.confirmed(story.client(ack)).ending(TARGET).sent(story.forwarded(ack));
-                    story.answers(story.tcp(TARGET, CLIENT, ACK));
-                }));
+                Tenants.row(
+                        "after the last SNI route is removed, a plain connection replaces a spliced one",
+                        (story, caller) -> {
+                            caller.connects();
+                            story.node(setup -> setup.withNames().sending(Setup.GROUP, TARGET));
+                            closes(caller);
+                            Packet syn = story.syn(CLIENT, VIP);
+                            story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
+                            story.answers(story.synAck(TARGET, CLIENT));
+                            Packet ack = story.tcp(CLIENT, VIP, ACK);
+                            caller.confirmed(story.client(ack)).ending(TARGET).sent(story.forwarded(ack));
+                            story.answers(story.tcp(TARGET, CLIENT, ACK));
+                        }));
     }
 
     private static List<Row> forgeries() {
@@ -116,7 +121,7 @@ final class ContestRows {
                             .isOne();
                 }),
                 Tenants.row(
-                        "they leave a hello alone at each of its stages",
+                        "a forged SYN, ACK and RST leave a hello alone at each of its stages",
                         (story, caller) -> {
                             caller.opens();
                             caller.isAcknowledged(caller.bytes(0, 50), 50);
@@ -128,7 +133,7 @@ final class ContestRows {
                             caller.isSettled();
                         },
                         HELLO_DROPPED),
-                Tenants.row("a forged SYN costs a half-closed connection no packet", (story, caller) -> {
+                Tenants.row("a forged SYN causes no packet loss on a half-closed connection", (story, caller) -> {
                     caller.connects();
                     caller.receives(caller.ofTarget(FIN | ACK, 0, 50, 0));
                     story.path().hellos().clear();
@@ -150,7 +155,10 @@ final class ContestRows {
         caller.receives(caller.ofTarget(FIN | ACK, 0, caller.stream.length + 1, 0));
     }
 
-    /** The target still has the earlier connection, and says so (RFC 5961 section 4.2). It is reset, and gets the SYN again at once. */
+    /**
+     * The target still has the earlier connection and sends a challenge ACK (RFC 5961 section 4.2). The data path
+     * resets that connection and resends the SYN immediately.
+     */
     private static void displaces(Story story, Caller next, Caller earlier) {
         next.calls(next.hello(), Outcome.ROUTED);
         Packet challenge = earlier.ofTarget(ACK, 99, 500, 0);

@@ -17,14 +17,14 @@ import java.util.Optional;
 import java.util.Random;
 
 /**
- * A client and whichever target is called, with the data path between them, held against {@link HelloModel}. The test is their
- * network: it decides what becomes of the packets under way.
+ * A simulated client and target with the data path between them, checked against {@link HelloModel}. The test acts as
+ * the network, and can drop, duplicate or reorder packets in flight.
  */
 final class Conversation {
 
     private static final byte[] RESPONSE = ClientHello.noise(90);
 
-    /** Where a packet is. FED: the data path has made it, and it never leaves the host. */
+    /** The part of the path that a packet is on. FED is for packets that the data path injects into its own host. */
     enum Leg {
         FROM_CLIENT,
         FED,
@@ -69,7 +69,7 @@ final class Conversation {
         return chosen;
     }
 
-    /** Bytes that the target has. */
+    /** The number of bytes that the target has received. */
     int delivered() {
         return accepted ? target.received() : 0;
     }
@@ -85,7 +85,7 @@ final class Conversation {
         }
     }
 
-    /** The client sends what is not acknowledged up to this place, in segments of any size. */
+    /** The client retransmits its unacknowledged bytes up to this offset, in segments of random size. */
     void clientRepeats(int end) {
         if (!greeted) {
             ofClient(client.syn(SYN));
@@ -98,7 +98,7 @@ final class Conversation {
         }
     }
 
-    /** The same of the target, which speaks at any time and closes behind the client. */
+    /** The target retransmits its unacknowledged bytes. It may send at any time, and closes after the client. */
     void targetRepeats() {
         if (accepted) {
             int end = RESPONSE.length + (delivered() > stream.length ? 1 : 0);
@@ -110,7 +110,7 @@ final class Conversation {
         }
     }
 
-    /** Time passes, for which no other connection may wait. */
+    /** Advances the time. No other connection may have a pending timeout. */
     void later(double seconds) {
         settle(Leg.FED);
         model.later(seconds);
@@ -126,7 +126,7 @@ final class Conversation {
         settle(Leg.values());
     }
 
-    /** The same on these legs alone. */
+    /** Like {@link #settle()}, but only for packets on the given legs. */
     void settle(Leg... legs) {
         for (List<Flight> next = take(legs); !next.isEmpty(); next = take(legs)) {
             next.forEach(this::deliver);
@@ -160,7 +160,7 @@ final class Conversation {
         }
     }
 
-    /** What the data path makes of a packet. Any thread may ask. */
+    /** Passes a packet through the data path and returns the resulting packet. Thread-safe. */
     Optional<Flight> cross(Flight flight) {
         boolean reply = flight.leg() == Leg.FROM_TARGET;
         DataPath.Passage passage =
@@ -217,7 +217,7 @@ final class Conversation {
         ofTarget(accepted ? target.ack() : target.syn(SYN | ACK));
     }
 
-    /** The segment of a frame, which must have these ends and a right checksum. */
+    /** Returns the TCP segment of a frame, after checking its addresses, ports and checksum. */
     private Tcp checked(byte[] sent, Role from, Role to) {
         byte[] frame = Tcp.withUsualZero(sent);
         Tcp segment = Tcp.in(frame);

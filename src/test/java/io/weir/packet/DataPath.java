@@ -26,8 +26,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * The real BPF programs with their own maps. They are not attached to an interface: tests pass packets to them. For a thread
- * inside {@link Surroundings}.
+ * The real BPF programs with their own maps. They are not attached to an interface: tests pass packets to them. Use
+ * only from a thread inside {@link Surroundings}.
  */
 public final class DataPath implements AutoCloseable {
 
@@ -35,12 +35,12 @@ public final class DataPath implements AutoCloseable {
     private static final int SKB_GSO_SIZE = 176;
 
     /**
-     * BPF_F_TEST_SKB_CHECKSUM_COMPLETE of newer kernels: simulates a card that computed the checksum over the packet. The kernel
-     * answers EBADMSG if a program changes the packet without adjusting this checksum.
+     * BPF_F_TEST_SKB_CHECKSUM_COMPLETE of newer kernels: simulates a NIC that computed the checksum over the packet.
+     * The kernel returns EBADMSG if a program changes the packet without adjusting this checksum.
      */
     private static final int CHECKSUM_COMPLETE = 4;
 
-    /** Delayed binding writes whole segments into the buffer of the shortest packet. */
+    /** The minimum size of the output buffer: delayed binding can turn even the shortest packet into a full segment. */
     static final int LONGEST_MADE = 1600;
 
     private static final byte POISON = (byte) 0xa5;
@@ -76,8 +76,10 @@ public final class DataPath implements AutoCloseable {
     }
 
     /**
+     * The result of one packet.
+     *
      * @param frame the resulting packet
-     * @param changed counters
+     * @param changed the counters that the packet changed
      */
     public record Outcome(Hook.Verdict verdict, byte[] frame, Counters changed) {}
 
@@ -124,7 +126,7 @@ public final class DataPath implements AutoCloseable {
         last = null;
     }
 
-    /** Lets expiry run as often as it can until some work is done, and fails as that does. */
+    /** Runs expiry as often as possible until the work completes. Throws if the work fails. */
     void expireDuring(CompletableFuture<?> work) throws Exception {
         while (!work.isDone()) {
             objects.startExpiry(); // each start brings the next slice forward
@@ -137,7 +139,7 @@ public final class DataPath implements AutoCloseable {
         work.join();
     }
 
-    /** Installs a setup whose listeners have these modes, as those of later setups do. */
+    /** Installs a setup and gives its listeners these modes. Later setups keep the modes. */
     public void install(Setup setup, Modes wanted) {
         boolean isFirst = modes.equals(Modes.NONE) && !wanted.equals(Modes.NONE);
         modes = wanted;
@@ -147,7 +149,7 @@ public final class DataPath implements AutoCloseable {
         }
     }
 
-    /** The same for the choice of targets, from the next setup on. */
+    /** Sets the load balancing options, starting with the next installed setup. */
     void pool(Pooling wanted) {
         if (pooling.equals(Pooling.NONE) != wanted.equals(Pooling.NONE)) {
             Pooling.forget(objects);
@@ -163,7 +165,7 @@ public final class DataPath implements AutoCloseable {
         return tables;
     }
 
-    /** Delayed binding, which the first call loads. */
+    /** The delayed binding programs, which are loaded on the first call. */
     Hellos hellos() {
         if (hellos == null) {
             hellos = new Hellos(objects, tables, surroundings.tap());
@@ -171,7 +173,7 @@ public final class DataPath implements AutoCloseable {
         return hellos;
     }
 
-    /** The table of peers' flows. Its changes are counted, too. */
+    /** The table of flows replicated from peers. Changing it can change counters. */
     public ShadowTable shadows() {
         last = null;
         return shadows;
@@ -195,7 +197,9 @@ public final class DataPath implements AutoCloseable {
         return new Outcome(passage.verdict(), passage.frame(), after.since(before));
     }
 
-    /** Reads the counters again, so that the next packet's outcome does not include the effects of an earlier order. */
+    /**
+     * Reads the counters again, so that the next packet's outcome does not include the effects of an earlier command.
+     */
     void rereadCounters() {
         last = null;
     }
@@ -203,7 +207,7 @@ public final class DataPath implements AutoCloseable {
     /** @param frame the resulting packet */
     public record Passage(Hook.Verdict verdict, byte[] frame) {}
 
-    /** The same, but does not read the counters. */
+    /** Like {@link #run}, but does not read the counters. */
     public Passage pass(Hook hook, Side side, byte[] frame, int segment) {
         if (poisoned) {
             fillScratch();
@@ -220,14 +224,14 @@ public final class DataPath implements AutoCloseable {
     }
 
     /**
-     * Whether the programs will resize packets. The kernel then forgets the checksum that a card computed, but a test run compares
-     * it all the same.
+     * Set this if the programs will resize packets. The kernel then discards the NIC's checksum, but a test run would
+     * still compare it.
      */
     public void forgetSums(boolean forgets) {
         forgetsSums = forgets;
     }
 
-    /** Lets fragments wait, by any interface: in tests nothing is really sent. */
+    /** Enables the queue for early fragments. Any interface will do, because tests send nothing. */
     void openLine() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment line = NodeAbi.WaitingLine.LAYOUT.allocate(arena);

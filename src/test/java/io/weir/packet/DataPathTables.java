@@ -46,7 +46,7 @@ public final class DataPathTables implements AutoCloseable {
 
     private static final int SHADOWED = Tables.State.SHADOWED.ordinal();
 
-    /** A flow whose own bucket is full stands in one of the next. */
+    /** The number of following buckets that a flow may use if its own bucket is full. */
     private static final int NEIGHBOURS = 16;
 
     private static final int WAY_BITS = 5;
@@ -82,7 +82,7 @@ public final class DataPathTables implements AutoCloseable {
         return jiffies() & 0xffffffffL;
     }
 
-    /** The same with all 64 bits. */
+    /** The kernel's jiffies with all 64 bits. */
     long jiffies() {
         return MemorySegment.ofArray(clock.run(TestRun.packet(new byte[64])).packet())
                 .get(JAVA_LONG.withByteAlignment(1), 0);
@@ -265,12 +265,12 @@ public final class DataPathTables implements AutoCloseable {
         earlier(FlowAbi.Flow.SEEN, flow, jiffies);
         earlier(FlowAbi.Flow.CREATED, flow, jiffies);
         if (record.number(FlowAbi.Flow.PROTOCOL) == Transport.UDP && !isHalfOpen(record.number(FlowAbi.Flow.STATE))) {
-            earlier(FlowAbi.Flow.ACKNOWLEDGMENT, flow, jiffies); // when its target was asked for last
+            earlier(FlowAbi.Flow.ACKNOWLEDGMENT, flow, jiffies); // the time of the last target check
         }
         earlier(FlowAbi.Flow.HOP_CHECKED, flow, jiffies / MOMENT);
     }
 
-    /** Buckets are written as a whole, and expiry may free records meanwhile. */
+    /** Pauses expiry during the work. Buckets are written whole, which would undo a concurrent removal. */
     private void whileExpiryRests(Runnable work) {
         try (Arena arena = Arena.ofConfined();
                 MappedArray settings = map(MapShape.SETTINGS).map()) {
@@ -327,7 +327,7 @@ public final class DataPathTables implements AutoCloseable {
                 == FlowCommandAbi.ORDER_DONE;
     }
 
-    /** Gives an order about one flow, and returns its result. */
+    /** Runs a command on one flow, and returns its result. */
     int order(Tables.Key key, Consumer<MemorySegment> fill) {
         try (MappedArray orders = map(MapShape.FLOW_ORDERS).map()) {
             MemorySegment order = orders.value(0).fill((byte) 0);
@@ -354,7 +354,7 @@ public final class DataPathTables implements AutoCloseable {
         }
     }
 
-    /** Moves the time at which a used bucket is full again into the past. */
+    /** Ages a token bucket by moving its refill time into the past. */
     private static void fuller(MemorySegment fullAt, long by) {
         fullAt.set(JAVA_LONG, 0, Math.max(0, fullAt.get(JAVA_LONG, 0) - by));
     }

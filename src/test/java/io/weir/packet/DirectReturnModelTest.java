@@ -27,8 +27,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Random histories of direct server return in a small table, while targets and tunnels change and forged SYNs evict what they can.
- * Records of one way and of two lie side by side there. The model says for each packet which frame must leave.
+ * Random packet sequences in direct server return with a small table, while targets and tunnels change and forged SYNs
+ * evict flows. One-way and two-way flow records share the table. The model predicts the output frame for each packet.
  */
 @KernelTest
 class DirectReturnModelTest {

@@ -90,7 +90,7 @@ final class DirectReturnRows {
                             direct.sendTo(OTHER_TARGET);
                             direct.connects(OTHER_CLIENT, OTHER_TARGET);
                             direct.leaveMode();
-                            for (int i = 0; i < 2; i++) { // the second one by the fast path
+                            for (int i = 0; i < 2; i++) { // the second packet takes the fast path
                                 direct.reaches(TARGET, story.tcp(CLIENT, VIP, ACK));
                             }
                         }),
@@ -126,7 +126,7 @@ final class DirectReturnRows {
                         .counting(Reason.PICKED_UP),
                 row(
                         way,
-                        "after the client's FIN its packets go on, and the port's next connection gets a target of its own",
+                        "packets still pass after the client's FIN, and the port's next connection gets its own target",
                         direct -> {
                             Story story = direct.story();
                             direct.connects(CLIENT, TARGET);
@@ -144,27 +144,22 @@ final class DirectReturnRows {
                                             .counting(OTHER_TARGET, Count.HANDSHAKES)
                                             .confirming(OTHER_TARGET));
                         }),
-                row(
-                                way,
-                                "connections that nothing proves get half of the table, and leave the rest to other modes",
-                                direct -> {
-                                    Story story = direct.story();
-                                    story.node(setup -> setup.withHighWatermark(3)); // of four flows
-                                    direct.connects(CLIENT, TARGET);
-                                    direct.connects(OTHER_CLIENT, TARGET);
-                                    direct.reaches(
-                                            TARGET, story.syn(FAR_CLIENT, VIP), step -> step.counting(Count.SYNS));
-                                    direct.reaches(
-                                            TARGET,
-                                            story.tcp(FAR_CLIENT, VIP, ACK),
-                                            step -> step.counting(Count.HANDSHAKES)
-                                                    .noting(Reason.TABLE_FULL));
-                                    direct.leaveMode();
-                                    story.handshake(ROUTER, VIP, TARGET);
-                                    direct.reaches(TARGET, story.tcp(CLIENT, VIP, ACK));
-                                })
+                row(way, "unverified connections get half of the table, and leave the rest to other modes", direct -> {
+                            Story story = direct.story();
+                            story.node(setup -> setup.withHighWatermark(3)); // the table holds four flows
+                            direct.connects(CLIENT, TARGET);
+                            direct.connects(OTHER_CLIENT, TARGET);
+                            direct.reaches(TARGET, story.syn(FAR_CLIENT, VIP), step -> step.counting(Count.SYNS));
+                            direct.reaches(
+                                    TARGET,
+                                    story.tcp(FAR_CLIENT, VIP, ACK),
+                                    step -> step.counting(Count.HANDSHAKES).noting(Reason.TABLE_FULL));
+                            direct.leaveMode();
+                            story.handshake(ROUTER, VIP, TARGET);
+                            direct.reaches(TARGET, story.tcp(CLIENT, VIP, ACK));
+                        })
                         .counting(Reason.TABLE_FULL),
-                row(way, "a peer's connection goes on in its mode, whatever the listener's is", direct -> {
+                row(way, "a replicated connection keeps its mode, whatever the listener's mode is", direct -> {
                             Story story = direct.story();
                             direct.leaveMode();
                             FlowRecord flow = way.of(Translated.usual(story).asPeerHasIt(), OTHER_TARGET);
@@ -181,7 +176,7 @@ final class DirectReturnRows {
 
     private static List<Row> others(DirectWay way) {
         return List.of(
-                row(way, "what the target's own address sends to the client is left alone", direct -> {
+                row(way, "packets from the target's own address to the client are not translated", direct -> {
                             direct.connects(CLIENT, TARGET);
                             direct.story()
                                     .target(direct.story().tcp(TARGET, CLIENT, ACK))
@@ -203,7 +198,7 @@ final class DirectReturnRows {
                     direct.reaches(
                             OTHER_TARGET, FullNatRows.error(story, ROUTER, VIP, story.tcp(VIP, FAR_CLIENT, ACK)));
                 }),
-                row(way, "the sender of a packet that does not fit is told how much does", direct -> {
+                row(way, "the sender of an oversized packet gets an ICMP error with the MTU", direct -> {
                             Story story = direct.story();
                             direct.sendTo(NARROW_TARGET);
                             int mtu = 1400 - way.overhead(story.family());

@@ -57,7 +57,7 @@ final class DirectRows {
                         })
                         .everywhere()
                         .counting(Reason.NOT_SERVICE),
-                Row.of("nor is the ACK of a direct connection that this host itself has", story -> {
+                Row.of("the ACK of this host's own direct connection is not translated", story -> {
                             try (SocketChannel own = SocketChannel.open()) {
                                 own.bind(address(story, OWN_TARGET)).configureBlocking(false);
                                 own.connect(address(story, TARGET));
@@ -86,7 +86,7 @@ final class DirectRows {
                         })
                         .everywhere()
                         .counting(Reason.NOT_SERVICE),
-                Row.of("any other flow ends only when the target accepts that very SYN", story -> {
+                Row.of("a direct SYN ends an open flow only when the target accepts that SYN", story -> {
                             story.handshake();
                             direct(story, directSyn(story));
                             story.answers(bare(story, TARGET, CLIENT, ACK));

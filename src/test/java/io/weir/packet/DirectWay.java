@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One way of direct server return, and the frames that it must send.
+ * A variant of direct server return, and the frames that it must send.
  *
- * @param crosses whether targets are of the other family than their clients
+ * @param crosses whether targets are in a different address family than their clients
  */
 record DirectWay(DirectReturn way, boolean crosses) {
 
@@ -44,7 +44,7 @@ record DirectWay(DirectReturn way, boolean crosses) {
         return setup.withSlots(new Setup.Slice(Setup.GROUP, clients), List.of(Setup.index(target, outer(clients))));
     }
 
-    /** A peer's flow with these ends, as it is in this way. */
+    /** Converts a peer's flow to this variant of direct return. */
     FlowRecord of(FlowRecord flow, Role target) {
         Endpoint place =
                 new Endpoint(target.address(outer(flow.vip().address().family())), Optional.empty(), target.port());
@@ -52,7 +52,10 @@ record DirectWay(DirectReturn way, boolean crosses) {
                 .withDirectReturn(Optional.of(way));
     }
 
-    /** @param sent has what the data path may choose: the identification, the flow label, and the UDP source port */
+    /**
+     * @param sent the actual frame, which supplies the fields that the data path may choose: identification, flow label
+     *     and UDP source port
+     */
     byte[] frame(Packet packet, Role target, Role source, byte[] sent) {
         byte[] plain = packet.routed(target.side(), target).frame();
         if (!way.isTunnel()) {

@@ -23,7 +23,10 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** Rows about a node that is the server or the client of a connection that a peer carries. Its own server is OWN_TARGET. */
+/**
+ * Rows about a node that is the server or the client of a connection that a peer forwards. The node's own server is
+ * OWN_TARGET.
+ */
 final class EndpointRows {
 
     /** The peer is a server too. */

@@ -70,7 +70,7 @@ class ExpiryRaceTest {
     private static void assertCounted(DataPath path) {
         long until = System.nanoTime() + Duration.ofSeconds(30).toNanos();
         while (path.tables().flowCount() > 2 && System.nanoTime() < until) {
-            Thread.onSpinWait(); // expiry takes away what ended last
+            Thread.onSpinWait(); // wait until expiry has removed the last ended flows
         }
         assertThat(path.tables().flowCount()).isEqualTo(2);
         Tables tables = path.tables().read();

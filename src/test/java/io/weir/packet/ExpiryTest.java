@@ -181,7 +181,7 @@ class ExpiryTest extends SurroundedTest {
             story.client(syn)
                     .ending(TARGET)
                     .counting(Count.SYNS)
-                    .sent(story.forwarded(syn)); // the silent one ended before
+                    .sent(story.forwarded(syn)); // the silent flow has ended already
             Packet synAck = story.synAck(TARGET, OTHER_CLIENT);
             story.target(synAck).sent(story.returned(synAck, VIP, OTHER_CLIENT));
             Packet ack = story.tcp(OTHER_CLIENT, VIP, ACK);
@@ -220,7 +220,7 @@ class ExpiryTest extends SurroundedTest {
         });
     }
 
-    /** Jiffies of 32 bits count 49 days at most, and half of that is the longest time between two of them. */
+    /** 32-bit jiffies wrap after 49 days, so two timestamps can be compared only within half of that time. */
     @ParameterizedTest
     @EnumSource(Family.class)
     void the_age_of_a_long_lived_connection_does_not_wrap_around(Family family) {
@@ -228,14 +228,15 @@ class ExpiryTest extends SurroundedTest {
             story.handshake();
             story.path().objects().startExpiry();
             for (int i = 0; i < 4; i++) {
-                // Expiry could find the flow silent just as the packet comes, and count that a moment later.
+                // Pause expiry: it could mark the flow as silent just as the packet arrives, and update the counter a
+                // moment later.
                 rest(story, NodeAbi.EXPIRY_PAUSE_SECONDS);
                 story.later(Setup.TCP_MEMORY_SECONDS - 100);
                 story.asks(story.tcp(CLIENT, VIP, ACK));
                 rest(story, 0);
                 passAll(story);
             }
-            story.answers(story.tcp(TARGET, CLIENT, RST)); // which is no early one
+            story.answers(story.tcp(TARGET, CLIENT, RST)); // this is not an early RST
         });
     }
 
@@ -308,7 +309,7 @@ class ExpiryTest extends SurroundedTest {
             story.exchange();
             story.handshake();
             story.handshake(OTHER_CLIENT, VIP, TARGET);
-            story.asks(story.tcp(CLIENT, VIP, RST)); // which may be forged, too
+            story.asks(story.tcp(CLIENT, VIP, RST)); // this RST could be forged too
             story.later(Setup.CLOSING_SECONDS + 1);
             story.path().objects().startExpiry();
             await(
@@ -344,8 +345,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void an_unverified_connection_has_the_established_timeout_and_is_not_counted_as_a_failed_handshake(
-            Family family) {
+    void an_unverified_connection_has_the_established_timeout_and_is_not_counted_as_a_failed_handshake(Family family) {
         run(family, story -> {
             HandshakeRows.unproven(story);
             story.later(Setup.SYN_SECONDS + 1);
@@ -378,7 +378,7 @@ class ExpiryTest extends SurroundedTest {
             assertThat(story.path().active(Setup.PROXY, target)).isEqualTo(2);
             assertThat(story.path().active(Setup.OTHER_PROXY, target)).isEqualTo(1);
             story.answers(story.tcp(TARGET, CLIENT, RST));
-            Packet syn = story.syn(CLIENT, VIP); // begins anew
+            Packet syn = story.syn(CLIENT, VIP); // starts a new connection
             story.client(syn).ending(TARGET).counting(Count.SYNS).sent(story.forwarded(syn));
             assertThat(story.path().active(Setup.PROXY, target)).isEqualTo(1);
             story.later(Setup.TCP_MEMORY_SECONDS + 1);
@@ -399,15 +399,15 @@ class ExpiryTest extends SurroundedTest {
             story.handshake(OTHER_CLIENT, VIP, TARGET);
             Counters before = story.path().counters();
             story.path().tables().end(story.key(CLIENT, VIP, TCP));
-            story.path().tables().end(story.key(CLIENT, VIP, TCP)); // twice is once
-            story.path().tables().end(story.key(TARGET, CLIENT, TCP)); // a reply's key names no flow
+            story.path().tables().end(story.key(CLIENT, VIP, TCP)); // deleting it again has no effect
+            story.path().tables().end(story.key(TARGET, CLIENT, TCP)); // the key of the reply direction matches no flow
             story.path().objects().startExpiry();
             await(story, () -> story.flow(TARGET, CLIENT, TCP).isEmpty());
             assertThat(story.flow(OTHER_CLIENT, VIP, TCP)).isPresent();
             await(story, () -> story.path().tables().read().totals().size() == 1);
             assertThat(story.path().counters().since(before).targets())
                     .isEqualTo(Map.of(Setup.index(TARGET, family), Map.of(Count.ACTIVE, -1L)));
-            passAll(story); // it is remembered, however often expiry passes it
+            passAll(story); // the record is kept, however often expiry scans it
             story.path().forgetSums(true);
             for (int flags : new int[] {ACK, FIN | ACK}) {
                 Packet packet = story.tcp(CLIENT, VIP, flags);
@@ -469,7 +469,7 @@ class ExpiryTest extends SurroundedTest {
         story.path().hand(Hook.XDP, side, packet.frame(), 0);
     }
 
-    /** Up to so many seconds from now. */
+    /** Pauses expiry for the given number of seconds. */
     private static void rest(Story story, int seconds) {
         try (MappedArray settings =
                 story.path().objects().map(MapShape.SETTINGS).map()) {
@@ -492,7 +492,7 @@ class ExpiryTest extends SurroundedTest {
         }
     }
 
-    /** Waits until expiry has passed all flows once more. */
+    /** Waits until expiry has scanned all flows once more. */
     private static void passAll(Story story) {
         long rounds = state(story, "rounds");
         await(story, () -> state(story, "rounds") > rounds + 1);

@@ -27,8 +27,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Two processors handle packets of the same connections in sixteen buckets. Connections begin and end all the time, so that one takes the
- * record of another while packets read it. No packet may go to a wrong target, or be half rewritten.
+ * Two processors handle packets of the same connections in sixteen buckets. Connections start and end constantly, so
+ * records are reused while packets read them. No packet may go to a wrong target or be partly rewritten.
  */
 @KernelTest
 class FlowRaceTest {
@@ -45,7 +45,7 @@ class FlowRaceTest {
 
     private final long seed = Seed.pick();
 
-    /** A packet, and what it must be when it is sent. */
+    /** An input frame and the expected output frame. */
     private record Passage(Side side, byte[] frame, byte[] sent) {}
 
     @ParameterizedTest
@@ -129,9 +129,10 @@ class FlowRaceTest {
     }
 
     /**
-     * In each round two threads open connections in one empty bucket. Says how many rounds ended with how many handshakes.
+     * In each round, two threads open connections in one empty bucket. Returns a histogram of the number of handshakes
+     * per round.
      *
-     * @param apart how far the ports of the second thread are from those of the first
+     * @param apart the distance between the ports of the two threads
      */
     private static Map<Long, Integer> roundsByHandshakes(Family family, int each, int apart) {
         try (Surroundings surroundings = new Surroundings()) {
@@ -182,7 +183,7 @@ class FlowRaceTest {
         Thread.ofPlatform().start(work);
     }
 
-    /** With as many connections, the buckets are always full. */
+    /** The number of client ports that keeps the buckets full. */
     private static int ports(Family family) {
         return 32 * (family == Family.V4 ? 30 : 15) / TARGETS.size();
     }
@@ -233,7 +234,7 @@ class FlowRaceTest {
         return Packet.between(family, from, to, segment);
     }
 
-    /** Sends packets of a few connections at a time, in the order of a connection, or in none. */
+    /** Sends the packets of a few connections at a time, in connection order or in random order. */
     private void send(DataPath path, List<List<Passage>> connections, int number, AtomicLong sent) {
         Random random = Seed.random(seed + number);
         for (int i = 0; i < PACKETS; i += 8) {

@@ -36,7 +36,7 @@ final class FlowRows {
                     story.asks(story.tcp(CLIENT, VIP, ACK));
                     story.answers(story.tcp(TARGET, CLIENT, ACK));
                 }),
-                Row.of("a second of silence is noted with the next packet of either direction", story -> {
+                Row.of("the next packet in either direction updates the timestamp after a second of silence", story -> {
                             story.handshake();
                             story.later(0.5);
                             story.asks(story.tcp(CLIENT, VIP, ACK));
@@ -65,7 +65,7 @@ final class FlowRows {
                     assertStates(story, State.ESTABLISHED, 0);
                 }),
                 Row.of(
-                        "a SYN on a flow that has timed out chooses afresh, and the flow stays until that is proven",
+                        "a SYN on a timed-out flow chooses a new target, and the flow stays until the handshake completes",
                         story -> {
                             story.handshake();
                             story.weights(OTHER_TARGET);
@@ -84,7 +84,7 @@ final class FlowRows {
                                     .confirming(OTHER_TARGET, Setup.PROXY)
                                     .sent(story.forwarded(ack, OTHER_TARGET));
                         }),
-                Row.of("a flow lives while one of its directions does", story -> {
+                Row.of("a flow stays alive while one direction has traffic", story -> {
                     story.handshake();
                     story.weights(OTHER_TARGET);
                     story.later(Setup.ESTABLISHED_SECONDS - 100);
@@ -92,7 +92,7 @@ final class FlowRows {
                     story.later(101);
                     story.asks(story.syn(CLIENT, VIP));
                 }),
-                Row.of("data on a flow that has timed out but is still there goes on with it", story -> {
+                Row.of("data continues a flow that has timed out but was not removed yet", story -> {
                     story.handshake();
                     story.weights(OTHER_TARGET);
                     story.later(Setup.ESTABLISHED_SECONDS + 1);

@@ -39,8 +39,9 @@ final class ForwardRows {
                     Packet data = story.tcp(TARGET, FAR_CLIENT, ACK);
                     story.target(data).sent(story.returned(data, VIP, FAR_CLIENT));
                 }),
-                toTarget("the stack gets what goes to an address of this host", OWN_TARGET, Reason.LOCAL_TARGET),
-                toTarget("the stack gets what goes to a loopback address", LOOPBACK_TARGET, Reason.LOCAL_TARGET)
+                toTarget(
+                        "packets to an address of this host go to the kernel's stack", OWN_TARGET, Reason.LOCAL_TARGET),
+                toTarget("packets to a loopback address go to the kernel's stack", LOOPBACK_TARGET, Reason.LOCAL_TARGET)
                         .in(Family.V4),
                 Row.of("::1 is reached by the loopback interface", story -> {
                             story.weights(LOOPBACK_TARGET);
@@ -53,7 +54,7 @@ final class ForwardRows {
                         .in(Family.V6)
                         .counting(Reason.LOCAL_TARGET),
                 toTarget("without a route the stack answers", UNROUTED_TARGET, Reason.NO_ROUTE),
-                Row.of("the kernel asks for a next hop whose MAC is not known, and sends on", story -> {
+                Row.of("the kernel resolves an unknown next hop and forwards the packet", story -> {
                             story.weights(SILENT_TARGET);
                             Packet syn = story.syn(CLIENT, VIP);
                             story.client(syn)
@@ -63,9 +64,12 @@ final class ForwardRows {
                             story.client(syn).noting(Reason.NO_NEIGHBOUR).sent(byNeighbour(syn.toward(SILENT_TARGET)));
                         })
                         .counting(Reason.NO_NEIGHBOUR),
-                toTarget("a route that refuses is left to the stack to say so", REFUSED_TARGET, Reason.NO_ROUTE),
+                toTarget(
+                        "a packet with an unreachable route goes to the stack, which reports the error",
+                        REFUSED_TARGET,
+                        Reason.NO_ROUTE),
                 toTarget("a tunnel is left to the stack", TUNNELLED_TARGET, Reason.NOT_REDIRECTABLE),
-                Row.of("an interface that takes no frames of XDP is sent to by TC", story -> {
+                Row.of("an interface that does not accept XDP frames is reached through TC", story -> {
                     story.weights(UNLINKED_TARGET);
                     Packet syn = story.syn(CLIENT, VIP);
                     story.client(syn).counting(UNLINKED_TARGET, Count.SYNS).sent(story.forwarded(syn, UNLINKED_TARGET));
@@ -77,14 +81,14 @@ final class ForwardRows {
                             .confirming(UNLINKED_TARGET)
                             .sent(story.forwarded(ack, UNLINKED_TARGET));
                 }),
-                Row.of("what came by an interface that does not forward is left to the stack", story -> {
+                Row.of("a packet from an interface that does not forward is left to the stack", story -> {
                             Packet syn = story.syn(CLIENT, VIP);
                             story.here(Side.QUIET, syn)
                                     .counting(Count.SYNS)
                                     .rewritten(Reason.FORWARDING_OFF, syn.toward(TARGET));
                         })
                         .counting(Reason.FORWARDING_OFF),
-                Row.of("what came by an interface that does not forward spoils the way of no other", story -> {
+                Row.of("a packet from an interface that does not forward does not affect other packets", story -> {
                             Packet quiet = story.syn(CLIENT, VIP);
                             story.here(Side.QUIET, quiet)
                                     .counting(Count.SYNS)
@@ -95,7 +99,7 @@ final class ForwardRows {
                             }
                         })
                         .counting(Reason.FORWARDING_OFF),
-                Row.of("the kernel asks for a client whose MAC is not known, and sends the reply on", story -> {
+                Row.of("the kernel resolves an unknown client MAC and forwards the reply", story -> {
                             Packet syn = story.syn(SILENT_CLIENT, VIP);
                             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
                             Packet synAck = story.synAck(TARGET, SILENT_CLIENT);
@@ -105,7 +109,7 @@ final class ForwardRows {
                         })
                         .counting(Reason.REPLY_NO_NEIGHBOUR),
                 Row.of(
-                                "a reply into a tunnel is translated here: where it leaves, the tunnel's header hides it",
+                                "a reply into a tunnel is translated at ingress, because the tunnel header hides it at egress",
                                 story -> {
                                     Packet syn = story.syn(TUNNELLED_CLIENT, VIP);
                                     story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
@@ -113,7 +117,7 @@ final class ForwardRows {
                                     story.target(synAck).rewritten(Reason.NOT_REDIRECTABLE, synAck.outOf(VIP));
                                 })
                         .counting(Reason.NOT_REDIRECTABLE),
-                Row.of("a reply that the stack sends by an interface of others is translated here", story -> {
+                Row.of("a reply that leaves by an unattached interface is translated at ingress", story -> {
                             Packet syn = story.syn(ASIDE_CLIENT, VIP);
                             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
                             Packet synAck = story.synAck(TARGET, ASIDE_CLIENT).withOptions(ROUTER_ALERT);
@@ -121,7 +125,7 @@ final class ForwardRows {
                         })
                         .in(Family.V4)
                         .counting(Reason.IP_OPTIONS),
-                Row.of("a reply without a route is left alone, and translated should it leave", story -> {
+                Row.of("a reply without a route passes unchanged, and is translated at egress", story -> {
                             Packet syn = story.syn(LOST_CLIENT, VIP);
                             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
                             Packet synAck = story.synAck(TARGET, LOST_CLIENT);
@@ -132,9 +136,12 @@ final class ForwardRows {
                         "a tagged packet is translated and left to the tag's device",
                         Reason.VLAN,
                         packet -> packet.tagged(7)),
-                obstructed("so is one with two tags", Reason.VLAN, packet -> packet.tagged(7, 8)),
                 obstructed(
-                                "IP options are translated around and left to the stack to obey",
+                        "a packet with two VLAN tags is translated and left to the VLAN device",
+                        Reason.VLAN,
+                        packet -> packet.tagged(7, 8)),
+                obstructed(
+                                "a packet with IP options is translated and left to the stack",
                                 Reason.IP_OPTIONS,
                                 packet -> packet.withOptions(ROUTER_ALERT))
                         .in(Family.V4),
@@ -143,7 +150,7 @@ final class ForwardRows {
                                 Reason.IP_OPTIONS,
                                 packet -> packet.withExtensions(padding(Packet.HOP_BY_HOP)))
                         .in(Family.V6),
-                Row.of("other extension headers hinder nothing", story -> {
+                Row.of("other extension headers do not prevent forwarding", story -> {
                             story.handshake();
                             Packet.Extension used = new Packet.Extension(Packet.ROUTING, new byte[] {4, 0, 0, 0, 0, 0});
                             story.asks(story.tcp(CLIENT, VIP, ACK)
@@ -151,7 +158,7 @@ final class ForwardRows {
                             story.answers(story.tcp(TARGET, CLIENT, ACK).withExtensions(padding(Packet.DESTINATION)));
                         })
                         .in(Family.V6),
-                Row.of("a client's packet at the end of its hops is translated; the stack answers", story -> {
+                Row.of("a client's packet whose TTL expires is translated, and the stack answers", story -> {
                             story.handshake();
                             for (int hops : new int[] {1, 0}) {
                                 Packet data = story.tcp(CLIENT, VIP, ACK).withHops(hops);
@@ -162,7 +169,7 @@ final class ForwardRows {
                         })
                         .counting(Reason.TTL_EXCEEDED),
                 Row.of(
-                                "a target's packet at the end of its hops stays as it is, so that the answer finds the target",
+                                "a target's packet whose TTL expires is not translated, so that the ICMP error reaches the target",
                                 story -> {
                                     story.handshake();
                                     Packet data = story.tcp(TARGET, CLIENT, ACK).withHops(1);
@@ -181,39 +188,35 @@ final class ForwardRows {
                                 })
                         .counting(Reason.MTU_EXCEEDED),
                 Row.of(
-                                "a target's packet larger than the path that must stay whole is left alone, so that the answer finds the target",
+                                "a target's oversized packet that must not be fragmented is not translated, so that the ICMP error reaches the target",
                                 story -> {
                                     story.handshake();
                                     Packet large = sized(story, TARGET, CLIENT, Side.CLIENTS.mtu() + 1);
                                     seenOnly(story, large).passed(Reason.REPLY_MTU_EXCEEDED);
                                 })
                         .counting(Reason.REPLY_MTU_EXCEEDED),
-                Row.of(
-                                "a target's packet larger than the path that may be cut is left to the stack to cut, and translated where it leaves",
-                                story -> {
-                                    story.handshake();
-                                    Packet large = sized(story, TARGET, CLIENT, Side.CLIENTS.mtu() + 1)
-                                            .as(new Packet.Piece(0, false));
-                                    story.target(large).passed(Reason.REPLY_BY_STACK);
-                                })
+                Row.of("a target's oversized packet is fragmented by the stack and translated at egress", story -> {
+                            story.handshake();
+                            Packet large = sized(story, TARGET, CLIENT, Side.CLIENTS.mtu() + 1)
+                                    .as(new Packet.Piece(0, false));
+                            story.target(large).passed(Reason.REPLY_BY_STACK);
+                        })
                         .in(Family.V4)
                         .counting(Reason.REPLY_BY_STACK),
-                Row.of(
-                                "a packet that will be cut into segments may be larger than the path, but its segments may not",
-                                story -> {
-                                    story.weights(NARROW_TARGET);
-                                    story.handshake(CLIENT, VIP, NARROW_TARGET);
-                                    Packet large = sized(story, CLIENT, VIP, 3000);
-                                    int most = Side.NARROW.mtu() - (story.v4() ? 40 : 60);
-                                    story.at(Hook.INGRESS, Side.CLIENTS, large.frame(), most)
-                                            .sent(story.forwarded(large, NARROW_TARGET));
-                                    story.at(Hook.INGRESS, Side.CLIENTS, large.frame(), most + 1)
-                                            .rewritten(Reason.MTU_EXCEEDED, large.toward(NARROW_TARGET));
-                                })
+                Row.of("a GSO packet may exceed the path MTU, but its segments may not", story -> {
+                            story.weights(NARROW_TARGET);
+                            story.handshake(CLIENT, VIP, NARROW_TARGET);
+                            Packet large = sized(story, CLIENT, VIP, 3000);
+                            int most = Side.NARROW.mtu() - (story.v4() ? 40 : 60);
+                            story.at(Hook.INGRESS, Side.CLIENTS, large.frame(), most)
+                                    .sent(story.forwarded(large, NARROW_TARGET));
+                            story.at(Hook.INGRESS, Side.CLIENTS, large.frame(), most + 1)
+                                    .rewritten(Reason.MTU_EXCEEDED, large.toward(NARROW_TARGET));
+                        })
                         .at(Hook.INGRESS)
                         .counting(Reason.MTU_EXCEEDED),
                 Row.of(
-                        "a next hop is asked for again after a second, or at once when the node says that something changed",
+                        "a next hop is looked up again after a second, or at once when the node reports a change",
                         story -> {
                             story.handshake();
                             Packet data = story.tcp(TARGET, CLIENT, ACK);
@@ -234,7 +237,7 @@ final class ForwardRows {
                         }));
     }
 
-    /** A row about a SYN to a target behind an obstacle, and the same SYN sent again. */
+    /** A row that sends a SYN twice to a target that cannot be reached directly. */
     private static Row toTarget(String sentence, Role target, Reason reason) {
         return Row.of(sentence, story -> {
                     story.weights(target);

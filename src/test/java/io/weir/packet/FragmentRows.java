@@ -23,19 +23,19 @@ final class FragmentRows {
 
     static List<Row> all() {
         return List.of(
-                Row.of("all pieces of a client's datagram go to one target", story -> {
+                Row.of("all fragments of a client's datagram go to one target", story -> {
                     Packet datagram = story.udp(CLIENT, VIP, 1400);
                     sentInPieces(story, datagram);
                     assertThat(story.halfOpen(CLIENT, VIP, UDP).orElseThrow().state())
-                            .as("later pieces are no second datagram")
+                            .as("later fragments do not count as a second datagram")
                             .isEqualTo(State.UDP_NEW);
                 }),
-                Row.of("all pieces of a datagram of a confirmed flow go to its target", story -> {
+                Row.of("all fragments of a datagram of a confirmed flow go to its target", story -> {
                     story.exchange();
                     story.weights(Role.OTHER_TARGET);
                     sentInPieces(story, story.udp(CLIENT, VIP, 1400));
                 }),
-                Row.of("all pieces of a target's datagram come from the VIP", story -> {
+                Row.of("all fragments of a target's datagram come from the VIP", story -> {
                             story.exchange();
                             Packet datagram = story.udp(TARGET, CLIENT, 1400);
                             List<Packet> expected = datagram.outOf(VIP).pieces(PIECE);
@@ -49,7 +49,7 @@ final class FragmentRows {
                         })
                         .everywhere(),
                 Row.of(
-                                "where some pieces of a datagram are too large for the path, the stack gets all, because it may put them together before it cuts them again",
+                                "if some fragments exceed the path MTU, all go to the stack, which may reassemble them",
                                 story -> {
                                     story.weights(NARROW_TARGET);
                                     Packet datagram = story.udp(CLIENT, VIP, 1600);
@@ -62,7 +62,7 @@ final class FragmentRows {
                                 })
                         .in(Family.V4)
                         .counting(Reason.MTU_EXCEEDED),
-                Row.of("a late answer in pieces confirms the flow with its first piece", story -> {
+                Row.of("a late answer in fragments confirms the flow with its first fragment", story -> {
                             story.asks(story.udp(CLIENT, VIP));
                             story.later(1.1);
                             Packet datagram = story.udp(TARGET, CLIENT, 1000);
@@ -73,7 +73,7 @@ final class FragmentRows {
                                     story.hook() == Hook.EGRESS ? out : out.routed(Side.CLIENTS, CLIENT));
                         })
                         .everywhere(),
-                Row.of("a later piece whose first one was not seen passes", story -> {
+                Row.of("a later fragment whose first one was not seen passes", story -> {
                             Packet datagram = story.udp(CLIENT, VIP, 1400);
                             story.here(Side.CLIENTS, datagram.pieces(PIECE).get(1))
                                     .passed(Reason.FRAGMENT_UNKNOWN);
@@ -82,7 +82,7 @@ final class FragmentRows {
                         })
                         .everywhere()
                         .counting(Reason.FRAGMENT_UNKNOWN),
-                Row.of("a later piece that comes before the first one is sent to wait", story -> {
+                Row.of("a later fragment that comes before the first one is sent to wait", story -> {
                             story.path().openLine();
                             Packet early =
                                     story.udp(CLIENT, VIP, 1400).pieces(PIECE).get(1);
@@ -94,7 +94,7 @@ final class FragmentRows {
                                     .waiting();
                         })
                         .counting(Reason.FRAGMENT_EARLY),
-                Row.of("all pieces of a datagram that is not ours pass for the same reason", story -> {
+                Row.of("all fragments of a datagram that is not ours pass for the same reason", story -> {
                             story.path().openLine();
                             for (Packet piece :
                                     story.udp(CLIENT, OTHER_VIP, 1400).pieces(PIECE)) {
@@ -103,14 +103,14 @@ final class FragmentRows {
                         })
                         .everywhere()
                         .counting(Reason.NOT_SERVICE),
-                Row.of("all pieces of a datagram that no target can take are dropped", story -> {
+                Row.of("all fragments of a datagram that no target can take are dropped", story -> {
                             story.weights();
                             for (Packet piece : story.udp(CLIENT, VIP, 1400).pieces(PIECE)) {
                                 story.client(piece).dropped(Reason.NO_TARGET);
                             }
                         })
                         .counting(Reason.NO_TARGET),
-                Row.of("a piece of another datagram is not taken for one of this", story -> {
+                Row.of("a fragment of another datagram is not matched to this one", story -> {
                             Packet datagram = story.udp(CLIENT, VIP, 1400);
                             Packet first = datagram.pieces(PIECE).getFirst();
                             story.client(first)
@@ -128,7 +128,7 @@ final class FragmentRows {
                                     .passed(Reason.FRAGMENT_UNKNOWN);
                         })
                         .counting(Reason.FRAGMENT_UNKNOWN),
-                Row.of("a first piece is forgotten after a minute", story -> {
+                Row.of("a first fragment is forgotten after a minute", story -> {
                             Packet datagram = story.udp(CLIENT, VIP, 1400);
                             List<Packet> expected = datagram.toward(TARGET).pieces(PIECE);
                             story.client(datagram.pieces(PIECE).get(0))
@@ -140,7 +140,7 @@ final class FragmentRows {
                             story.client(datagram.pieces(PIECE).get(2)).passed(Reason.FRAGMENT_UNKNOWN);
                         })
                         .counting(Reason.FRAGMENT_UNKNOWN),
-                Row.of("pieces of protocols that are not balanced pass", story -> {
+                Row.of("fragments of protocols that are not balanced pass", story -> {
                             Packet piece = story.udp(CLIENT, VIP)
                                     .with(new Transport.Raw(story.v4() ? 47 : 50, new byte[64]))
                                     .as(new Packet.Piece(64, true));

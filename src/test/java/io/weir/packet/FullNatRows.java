@@ -31,7 +31,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Full NAT and hairpins: what becomes of the packets of one connection. */
+/** Rows about the packets of one connection in full NAT and with hairpin. */
 final class FullNatRows {
 
     static final Modes FULL_NAT = Modes.of(ServiceAbi.SERVICE_FULL_NAT);
@@ -54,7 +54,7 @@ final class FullNatRows {
                 Row.of("in full NAT the target sees this host's address, and its answers reach the client", story -> {
                     Translated connection = fullNat(story).of(FAR_CLIENT).connects();
                     connection.exchanges();
-                    connection.exchanges(); // with cached hops, by the fast path
+                    connection.exchanges(); // the next hops are cached now, so this takes the fast path
                     connection.answers(connection.reply(FIN | ACK));
                     connection.asks(connection.request(FIN | ACK));
                 }),
@@ -100,7 +100,7 @@ final class FullNatRows {
                         }),
                 Row.of("no interface has to forward", story -> {
                     Translated connection = fullNat(story).connects();
-                    story.node(setup -> setup); // forgets the cached hops
+                    story.node(setup -> setup); // clears the cached next hops
                     story.here(Side.QUIET, connection.request(ACK)).sent(connection.forwarded(connection.request(ACK)));
                     story.here(Side.QUIET, connection.reply(ACK)).sent(connection.returned(connection.reply(ACK)));
                 }),
@@ -156,7 +156,7 @@ final class FullNatRows {
                             again.exchanges();
                             story.handshake(FAR_CLIENT, VIP, TARGET);
                         }),
-                Row.of("a hairpin translates a target's neighbours and the target itself, and nobody else", story -> {
+                Row.of("hairpin translates only the target itself and its neighbours", story -> {
                     story.forwardBy(Modes.of(ServiceAbi.SERVICE_HAIRPIN).withSources(VIP));
                     story.handshake();
                     Translated neighbour = Translated.usual(story)
@@ -225,19 +225,16 @@ final class FullNatRows {
                                     .dropped(Reason.TOO_BIG);
                         })
                         .counting(Reason.TOO_BIG),
-                Row.of(
-                                "the sender of a packet that is too large for the path is told, as the stack cannot do that",
-                                story -> {
-                                    fullNat(story);
-                                    story.weights(NARROW_TARGET);
-                                    Packet large = story.udp(CLIENT, VIP, 1440);
-                                    told(story, large, NARROW_TARGET)
-                                            .answered(
-                                                    Reason.TOO_BIG,
-                                                    icmp(large, story.v4() ? 3 : 2, story.v4() ? 4 : 0, 1400));
-                                })
+                Row.of("the sender of an oversized packet gets an ICMP error from the data path", story -> {
+                            fullNat(story);
+                            story.weights(NARROW_TARGET);
+                            Packet large = story.udp(CLIENT, VIP, 1440);
+                            told(story, large, NARROW_TARGET)
+                                    .answered(
+                                            Reason.TOO_BIG, icmp(large, story.v4() ? 3 : 2, story.v4() ? 4 : 0, 1400));
+                        })
                         .counting(Reason.TOO_BIG),
-                Row.of("so is the sender of one whose TTL runs out", story -> {
+                Row.of("the sender of a packet whose TTL expires gets an ICMP error from the data path", story -> {
                             fullNat(story);
                             Packet old = story.udp(CLIENT, VIP).withHops(1);
                             told(story, old, TARGET).answered(Reason.TTL_EXPIRED, icmp(old, story.v4() ? 11 : 3, 0, 0));
@@ -256,7 +253,7 @@ final class FullNatRows {
     private static List<Row> peers() {
         return List.of(
                 Row.of(
-                                "a peer's connection goes on with its source, whichever end sends first, and nobody else gets its port",
+                                "a replicated connection keeps its source address and port, whichever end sends first",
                                 story -> {
                                     Translated first = fullNat(story);
                                     Translated second = first.of(OTHER_CLIENT).as(VIP, Modes.FIRST_PORT);
@@ -298,7 +295,7 @@ final class FullNatRows {
                                     later.exchanges();
                                 })
                         .counting(Reason.PROMOTED),
-                Row.of("a connection that nobody held is reset at once", story -> {
+                Row.of("an unknown connection is reset immediately", story -> {
                             Packet data = fullNat(story).request(ACK);
                             story.client(data).answered(Reason.CONNECTION_UNKNOWN, Translated.reset(data));
                         })
@@ -343,7 +340,7 @@ final class FullNatRows {
         byte[] quote = Arrays.copyOf(about.network(), Math.min(about.network().length, v4 ? 548 : 1232));
         byte[] frame = Translated.answer(about, new Icmp(about.family(), type, code, rest, quote))
                 .frame();
-        if (v4) { // errors have the precedence of internetwork control
+        if (v4) { // ICMP errors use the IP precedence "internetwork control"
             ByteBuffer header = ByteBuffer.wrap(frame).put(15, (byte) 0xc0).putShort(24, (short) 0);
             header.putShort(24, (short) new Checksum().add(frame, 14, 34).value());
         }

@@ -24,7 +24,7 @@ import io.weir.packet.Counters.Count;
 import java.util.List;
 import java.util.Optional;
 
-/** Rows about packets that go past the listeners, and about forged ones. */
+/** Rows about packets that bypass the listeners, and about forged packets. */
 final class GuardRows {
 
     private static final int SSH = 22;
@@ -34,12 +34,12 @@ final class GuardRows {
 
     static List<Row> all() {
         return List.of(
-                Row.of("what comes from outside with a loopback address is dropped", story -> {
+                Row.of("an external packet with a loopback address is dropped", story -> {
                             Packet api = toPort(story.syn(CLIENT, LOOPBACK_TARGET), 8081);
                             story.client(api).dropped(Reason.LOOPBACK);
                             story.client(story.udp(CLIENT, LOOPBACK_TARGET)).dropped(Reason.LOOPBACK);
                             story.client(ping(story, api)).dropped(Reason.LOOPBACK);
-                            // To a listener for any address, too.
+                            // This also applies to a listener without an address.
                             story.client(toPort(story.syn(CLIENT, LOOPBACK_TARGET), ANYWHERE.port()))
                                     .dropped(Reason.LOOPBACK);
                             IpAddress own = IpAddress.parse(story.v4() ? "127.8.7.6" : "::1");
@@ -47,13 +47,14 @@ final class GuardRows {
                                     .dropped(Reason.LOOPBACK);
                         })
                         .counting(Reason.LOOPBACK),
-                Row.of("tags that the kernel takes off hide no loopback address", story -> {
+                Row.of("VLAN tags that the kernel removes do not hide a loopback address", story -> {
                             Packet api = toPort(story.syn(CLIENT, LOOPBACK_TARGET), 8081);
                             story.client(api.tagged(0)).dropped(Reason.LOOPBACK);
                             story.client(api.tagged(0, 0)).dropped(Reason.LOOPBACK);
                             story.client(api.tagged(0, 0, 0)).dropped(Reason.LOOPBACK);
                             story.client(api.tagged(0, 0, 0, 0, 0)).dropped(Reason.LOOPBACK);
-                            story.client(api.tagged(0, 7, 0)).passed(Reason.NOT_IP); // another interface's
+                            // the VLAN tag belongs to another interface
+                            story.client(api.tagged(0, 7, 0)).passed(Reason.NOT_IP);
                         })
                         .counting(Reason.LOOPBACK, Reason.NOT_IP),
                 Row.of("this host itself uses its loopback addresses", story -> {
@@ -65,7 +66,7 @@ final class GuardRows {
                             story.client(toPort(story.syn(CLIENT, TARGET), SSH)).passed(Reason.NOT_SERVICE);
                         })
                         .counting(Reason.NOT_SERVICE),
-                Row.of("clients open nothing at protected targets but through a listener", story -> {
+                Row.of("clients can connect to protected targets only through a listener", story -> {
                             protect(story);
                             Packet ssh = toPort(story.syn(CLIENT, TARGET), SSH);
                             story.client(ssh).dropped(Reason.PROTECTED);
@@ -80,7 +81,7 @@ final class GuardRows {
                             story.handshake();
                         })
                         .counting(Reason.PROTECTED),
-                Row.of("connections that a protected target has opened go on", story -> {
+                Row.of("connections that a protected target has opened continue", story -> {
                             protect(story);
                             story.client(story.tcp(CLIENT, TARGET, SYN | ACK)).passed(Reason.NOT_SERVICE);
                             story.client(story.tcp(CLIENT, TARGET, ACK)).passed(Reason.NOT_SERVICE);
@@ -93,17 +94,19 @@ final class GuardRows {
                             story.client(story.udp(OTHER_CLIENT, TARGET)).dropped(Reason.PROTECTED);
                         })
                         .counting(Reason.PROTECTED, Reason.NOT_SERVICE),
-                Row.of("a client that forges a question of a protected target may not answer it", story -> {
-                            protect(story);
-                            story.at(
-                                            Hook.EGRESS,
-                                            Side.CLIENTS,
-                                            story.udp(TARGET, CLIENT).frame())
-                                    .passed(Reason.NOT_SERVICE);
-                            story.client(story.udp(CLIENT, TARGET)).dropped(Reason.PROTECTED);
-                        })
+                Row.of(
+                                "a packet that leaves with a protected target's address does not open that target to the client",
+                                story -> {
+                                    protect(story);
+                                    story.at(
+                                                    Hook.EGRESS,
+                                                    Side.CLIENTS,
+                                                    story.udp(TARGET, CLIENT).frame())
+                                            .passed(Reason.NOT_SERVICE);
+                                    story.client(story.udp(CLIENT, TARGET)).dropped(Reason.PROTECTED);
+                                })
                         .counting(Reason.PROTECTED),
-                Row.of("who is no client reaches protected targets, and clients reach this host", story -> {
+                Row.of("other hosts reach protected targets, and clients reach this host", story -> {
                             protect(story);
                             story.here(Side.NARROW, toPort(story.syn(CLIENT, TARGET), SSH))
                                     .passed(Reason.NOT_SERVICE);
@@ -115,12 +118,13 @@ final class GuardRows {
                             protect(story);
                             story.client(toPort(story.syn(NEAR_LINK_TARGET, TARGET), SSH))
                                     .passed(Reason.NOT_SERVICE);
-                            story.client(toPort(story.syn(OTHER_TARGET, TARGET), SSH)) // from another way: forged
+                            // arrives on the wrong interface, so it is forged
+                            story.client(toPort(story.syn(OTHER_TARGET, TARGET), SSH))
                                     .dropped(Reason.PROTECTED);
                         })
                         .in(Family.V4)
                         .counting(Reason.PROTECTED, Reason.NOT_SERVICE),
-                Row.of("forged SYNs use up no limit that counts handshakes, and a client's own do", story -> {
+                Row.of("a limit that counts handshakes ignores forged SYNs and counts real handshakes", story -> {
                             Rate two = new Rate(1, 2, Rate.Count.HANDSHAKES);
                             story.node(setup -> setup.withLimits(
                                     new RateLimits(Optional.of(two), Optional.of(new Rate(100, 100)))));

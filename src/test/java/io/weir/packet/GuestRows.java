@@ -23,7 +23,7 @@ final class GuestRows {
 
     static List<Row> all() {
         return List.of(
-                Row.of("without room in the table a connection is served, and gives way to others", story -> {
+                Row.of("a connection that finds the table full is served, but can be evicted", story -> {
                             story.handshake();
                             Packet ack = withoutRoom(story);
                             story.client(ack).noting(Reason.TABLE_FULL).sent(story.forwarded(ack));
@@ -40,21 +40,24 @@ final class GuestRows {
                         })
                         .counting(Reason.TABLE_FULL)
                         .cramped(),
-                Row.of("it lives as long there as an established one, and is ended by its target", story -> {
-                            story.handshake();
-                            Packet ack = withoutRoom(story);
-                            story.weights(OTHER_TARGET);
-                            story.later(Setup.ESTABLISHED_SECONDS - 1);
-                            story.client(ack).noting(Reason.TABLE_FULL).sent(story.forwarded(ack));
-                            Packet fin = story.tcp(TARGET, OTHER_CLIENT, FIN | ACK);
-                            story.target(fin).sent(story.returned(fin, VIP, OTHER_CLIENT));
-                            story.client(ack).sent(story.forwarded(ack));
-                            story.later(Setup.SYN_SECONDS + 1);
-                            assertThat(story.halfOpen(OTHER_CLIENT, VIP, TCP)).isEmpty();
-                        })
+                Row.of(
+                                "a connection that found the table full has the established timeout, and is ended by its target",
+                                story -> {
+                                    story.handshake();
+                                    Packet ack = withoutRoom(story);
+                                    story.weights(OTHER_TARGET);
+                                    story.later(Setup.ESTABLISHED_SECONDS - 1);
+                                    story.client(ack).noting(Reason.TABLE_FULL).sent(story.forwarded(ack));
+                                    Packet fin = story.tcp(TARGET, OTHER_CLIENT, FIN | ACK);
+                                    story.target(fin).sent(story.returned(fin, VIP, OTHER_CLIENT));
+                                    story.client(ack).sent(story.forwarded(ack));
+                                    story.later(Setup.SYN_SECONDS + 1);
+                                    assertThat(story.halfOpen(OTHER_CLIENT, VIP, TCP))
+                                            .isEmpty();
+                                })
                         .counting(Reason.TABLE_FULL)
                         .cramped(),
-                Row.of("as many flows as expiry has places for get in, whatever their families", story -> {
+                Row.of("flows of either family are confirmed only up to the configured maximum", story -> {
                             story.node(setup -> setup.withFull(1));
                             story.handshake();
                             Packet ack = withoutRoom(story);
@@ -64,7 +67,7 @@ final class GuestRows {
                             story.client(ack).confirming(TARGET).sent(story.forwarded(ack));
                         })
                         .counting(Reason.TABLE_FULL),
-                Row.of("a flood takes the place of none that is half open for want of room", story -> {
+                Row.of("a flood evicts no connection that is half open because the table was full", story -> {
                             story.node(setup -> setup.withBuckets(1));
                             story.handshake();
                             withoutRoom(story);
@@ -79,7 +82,7 @@ final class GuestRows {
                         })
                         .counting(Reason.TABLE_FULL, Reason.HALF_OPEN_EVICTED)
                         .cramped(),
-                Row.of("the same for a reply at egress", story -> {
+                Row.of("a reply at egress is served when the table is full", story -> {
                             story.handshake();
                             Packet data = story.tcp(OTHER_CLIENT, VIP, ACK);
                             story.client(data).noting(Reason.PICKED_UP).sent(story.forwarded(data));

@@ -28,14 +28,14 @@ class HandshakeRaceTest {
 
     private static final int ROUNDS = 400;
 
-    /** So few that one bucket also has room for IPv6 and for a copy that is picked up. */
+    /** Few enough ports that one bucket also has room for IPv6 flows and for a duplicate that is picked up. */
     private static final int PORTS = 7;
 
     private static final Duration PATIENCE = Duration.ofMillis(1);
 
     private final long seed = Seed.pick();
 
-    /** @param together whether a thread waits for the other before it */
+    /** @param together whether the threads synchronize before they send this frame */
     private record Arrival(Side side, byte[] frame, boolean together) {}
 
     @ParameterizedTest
@@ -83,7 +83,7 @@ class HandshakeRaceTest {
         other.get();
     }
 
-    /** Sends each packet at the same moment as another thread, if that has a processor. */
+    /** Sends each packet at the same moment as the other thread, provided that both threads get a CPU. */
     private static void send(DataPath path, Hook hook, List<Arrival> arrivals, AtomicInteger ready) {
         long patience = System.nanoTime() + PATIENCE.toNanos();
         for (int i = 0; i < arrivals.size(); i++) {

@@ -43,7 +43,7 @@ final class HandshakeRows {
                     story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
                 }),
                 Row.of(
-                                "a listener of an interface takes nothing that came by another",
+                                "an interface listener ignores packets from other interfaces",
                                 story -> story.here(Side.SERVERS, story.syn(CLIENT, ANYWHERE))
                                         .passed(Reason.NOT_SERVICE))
                         .counting(Reason.NOT_SERVICE),
@@ -70,7 +70,7 @@ final class HandshakeRows {
                     assertThat(story.flow(CLIENT, VIP, TCP)).contains(forward(story));
                     assertThat(story.flow(TARGET, CLIENT, TCP)).contains(reply(story));
                 }),
-                Row.of("a SYN-ACK is translated and what it wants acknowledged is remembered", story -> {
+                Row.of("a SYN-ACK is translated and its sequence number is remembered", story -> {
                             Packet syn = story.syn(CLIENT, VIP);
                             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
                             for (int i = 0; i < 2; i++) {
@@ -89,7 +89,7 @@ final class HandshakeRows {
                     story.later(Setup.SYN_SECONDS - 1);
                     story.client(syn).sent(story.forwarded(syn));
                 }),
-                Row.of("a SYN after the half-open flow has timed out chooses afresh", story -> {
+                Row.of("a SYN after the half-open flow has timed out chooses a new target", story -> {
                     Packet syn = story.syn(CLIENT, VIP);
                     story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
                     story.weights(OTHER_TARGET);
@@ -129,7 +129,7 @@ final class HandshakeRows {
                             assertThat(story.halfOpen(CLIENT, VIP, TCP)).isEmpty();
                         })
                         .everywhere(),
-                Row.of("a client that gives up takes its half-open flow with it", story -> {
+                Row.of("a client's RST removes its half-open flow", story -> {
                     opened(story);
                     Packet reset = story.tcp(CLIENT, VIP, RST);
                     story.client(reset).sent(story.forwarded(reset));
@@ -150,7 +150,7 @@ final class HandshakeRows {
                                     .doesNotContain(5000);
                         })
                         .counting(Reason.HALF_OPEN_EVICTED),
-                Row.of("where no flow gives way, none begins", story -> {
+                Row.of("no flow is created if none can be evicted", story -> {
                             story.node(setup -> setup.withBuckets(1));
                             List<FlowRecord> carried = IntStream.rangeClosed(1, 16 * room(story))
                                     .mapToObj(port -> PeerFlows.flow(
@@ -170,7 +170,7 @@ final class HandshakeRows {
                             story.client(story.syn(CLIENT, VIP)).dropped(Reason.NO_ROOM);
                         })
                         .counting(Reason.NO_ROOM),
-                Row.of("one that is over makes place uncounted", story -> {
+                Row.of("an expired flow is replaced without counting an eviction", story -> {
                     story.node(setup -> setup.withBuckets(1));
                     for (int i = 0; i <= room(story); i++) {
                         Packet syn = story.syn(CLIENT, VIP).outOf(CLIENT.address(story.family()), 5000 + i);
@@ -196,7 +196,7 @@ final class HandshakeRows {
                         })
                         .everywhere()
                         .counting(Reason.REPLY_UNPROVEN),
-                Row.of("nor do they with a tag, which proves nothing where the way to the target has none", story -> {
+                Row.of("a VLAN tag does not make forged answers valid if the route to the target has no tag", story -> {
                             opened(story);
                             for (int flags : new int[] {SYN | ACK, RST | ACK}) {
                                 Packet forged =
@@ -209,7 +209,7 @@ final class HandshakeRows {
                                     .contains(halfOpen(story, State.SYN_RECEIVED, Story.TARGET_ISN + 1));
                         })
                         .counting(Reason.REPLY_UNPROVEN, Reason.REPLY_BY_STACK),
-                Row.of("a tag is believed where the way to the target leads to no port, as to a VLAN device", story -> {
+                Row.of("a VLAN tag is trusted if the route to the target leads to a VLAN device", story -> {
                             story.weights(UNLINKED_TARGET);
                             Packet syn = story.syn(CLIENT, VIP);
                             story.client(syn)
@@ -226,7 +226,7 @@ final class HandshakeRows {
                         })
                         .at(Hook.INGRESS)
                         .counting(Reason.REPLY_BY_STACK),
-                Row.of("a handshake with a target behind another interface than most is proven by that one", story -> {
+                Row.of("a target's answer is verified against the interface that leads to that target", story -> {
                             story.weights(NARROW_TARGET);
                             Packet syn = story.syn(CLIENT, VIP);
                             story.client(syn)
@@ -244,19 +244,17 @@ final class HandshakeRows {
                                     .sent(story.forwarded(ack, NARROW_TARGET));
                         })
                         .counting(Reason.REPLY_UNPROVEN),
-                Row.of(
-                                "a connection whose target's answers are not proven lives as long as an established one",
-                                story -> {
-                                    unproven(story);
-                                    story.weights(OTHER_TARGET);
-                                    story.later(Setup.ESTABLISHED_SECONDS - 1);
-                                    story.asks(story.tcp(CLIENT, VIP, ACK));
-                                    story.later(Setup.ESTABLISHED_SECONDS + 1);
-                                    assertThat(story.halfOpen(CLIENT, VIP, TCP)).isEmpty();
-                                })
+                Row.of("a connection with unverified answers has the established timeout", story -> {
+                            unproven(story);
+                            story.weights(OTHER_TARGET);
+                            story.later(Setup.ESTABLISHED_SECONDS - 1);
+                            story.asks(story.tcp(CLIENT, VIP, ACK));
+                            story.later(Setup.ESTABLISHED_SECONDS + 1);
+                            assertThat(story.halfOpen(CLIENT, VIP, TCP)).isEmpty();
+                        })
                         .everywhere()
                         .counting(Reason.REPLY_UNPROVEN),
-                Row.of("but gives way to a flood like any that is half open", story -> {
+                Row.of("a connection with unverified answers is evicted by a flood like any half-open flow", story -> {
                             story.node(setup -> setup.withBuckets(1));
                             unproven(story);
                             int room = room(story);
@@ -301,14 +299,14 @@ final class HandshakeRows {
                             assertThat(story.halfOpen(CLIENT, VIP, TCP)).isEmpty();
                         })
                         .counting(Reason.PICKED_UP),
-                Row.of("a listener of an interface adopts nothing: the packet may be on its way elsewhere", story -> {
+                Row.of("an interface listener adopts no connection, because the packet may be in transit", story -> {
                             story.client(story.tcp(CLIENT, ANYWHERE, ACK)).passed(Reason.NO_FLOW);
                             story.client(story.tcp(CLIENT, ANYWHERE, SYN | ACK)).passed(Reason.NO_FLOW);
                         })
                         .counting(Reason.NO_FLOW));
     }
 
-    /** SYN and SYN-ACK. */
+    /** Exchanges SYN and SYN-ACK. */
     static void opened(Story story) {
         Packet syn = story.syn(CLIENT, VIP);
         story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));

@@ -30,7 +30,7 @@ final class HelloFormRows {
                     caller.calls(caller.hello(), Outcome.ROUTED);
                     caller.isAnswered();
                 }),
-                Tenants.row("broken options of a SYN are none", (story, caller) -> {
+                Tenants.row("malformed options of a SYN are ignored", (story, caller) -> {
                             caller.options = new SynOptions(SynOptions.ABSENT, false, SynOptions.ABSENT);
                             for (byte[] broken : new byte[][] {
                                 {9, 0, 4, 2}, {9, 1, 4, 2}, {0, 3, 3, 7}, {1, 1, 3, 3}, {3, 4, 7, 7}, {1, 2, 4, 5}
@@ -53,7 +53,7 @@ final class HelloFormRows {
                             caller.isAnswered();
                         }),
                 Tenants.row(
-                        "a damaged SYN, hello or SYN-ACK is not believed: no end could tell afterwards",
+                        "a SYN, hello or SYN-ACK with a bad checksum is rejected, because no end could detect it later",
                         (story, caller) -> {
                             story.at(story.hook(), Side.CLIENTS, damaged(caller.syn()))
                                     .dropped(HELLO_DROPPED);
@@ -81,7 +81,7 @@ final class HelloFormRows {
                                 })
                         .at(Hook.INGRESS),
                 Tenants.row(
-                        "of a hello in fragments the first is acknowledged, so that the rest comes again",
+                        "the first fragment of a hello is acknowledged, so that the rest is retransmitted",
                         (story, caller) -> {
                             caller.opens();
                             List<Packet> pieces = caller.segment(ACK | FIN, 0, caller.stream.length)
@@ -93,14 +93,14 @@ final class HelloFormRows {
                             caller.isSettled();
                         },
                         CONNECTION_UNKNOWN),
-                // A test run does not show the outermost tag, which the kernel keeps beside a packet.
-                Tenants.row("what is sent in a client's name has its tag", (story, caller) -> {
+                // A test run does not show the outermost VLAN tag, which the kernel stores in the packet's metadata.
+                Tenants.row("generated packets carry the client's VLAN tag", (story, caller) -> {
                     caller.getsCookie(caller.syn().tagged(7));
                     caller.calls(caller.hello().tagged(7), Outcome.ROUTED);
                     replaysTagged(story, caller, 7);
                 }),
                 Tenants.row(
-                        "or both of its tags",
+                        "generated packets carry both of the client's VLAN tags",
                         (story, caller) -> {
                             caller.getsCookie();
                             story.client(caller.syn().tagged(7, 8))
@@ -116,7 +116,7 @@ final class HelloFormRows {
                         },
                         Reason.VLAN),
                 Tenants.row(
-                                "a SYN from an address of many hosts gets no cookie",
+                                "a SYN from a broadcast or multicast address gets no cookie",
                                 (story, caller) -> story.client(caller.syn()
                                                 .outOf(IpAddress.parse(story.v4() ? "224.0.0.1" : "ff02::1"), 1))
                                         .dropped(HELLO_DROPPED))

@@ -5,7 +5,7 @@ import static io.weir.packet.Role.OTHER_TARGET;
 import java.util.Arrays;
 import java.util.BitSet;
 
-/** When a connection must get its target, and which, by the segments that have reached the data path and by the time. */
+/** Predicts when a connection must get a target and which one, from the segments received and the elapsed time. */
 final class HelloModel {
 
     private static final int GAPS = 7;
@@ -20,7 +20,7 @@ final class HelloModel {
         this.stream = stream;
     }
 
-    /** Returns whether the segment is of use. */
+    /** Records a segment, and returns whether the data path can use it. */
     boolean hears(int from, int length, boolean fin) {
         begun |= from == 0;
         if (!begun || from > Hellos.ROOM + 1) {
@@ -43,7 +43,7 @@ final class HelloModel {
         age += begun ? seconds : 0;
     }
 
-    /** Bytes that have come without a gap. */
+    /** The number of contiguous bytes received. */
     int whole() {
         return kept.nextClearBit(0);
     }
@@ -59,7 +59,7 @@ final class HelloModel {
                 || ServerName.in(ProxyHeader.skipped(read())).isPresent();
     }
 
-    /** What can have no route may be seen through sooner. */
+    /** Whether the data path may connect to a target already. It can detect early that the bytes match no route. */
     boolean mayCall() {
         return mustCall() || (whole() > 0 && Tenants.targetOf(stream) == OTHER_TARGET);
     }

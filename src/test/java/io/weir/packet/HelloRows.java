@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Where the first bytes of a connection lead, and how they are counted. */
+/** Rows about routing by the first bytes of a connection, and about the hello counters. */
 final class HelloRows {
 
     private HelloRows() {}
@@ -45,7 +45,7 @@ final class HelloRows {
                         "SHOP.Example.COM",
                         "shop.example.com."),
                 named(
-                        "a wildcard stands for any one label",
+                        "a wildcard matches any single label",
                         Outcome.ROUTED,
                         THIRD_TARGET,
                         "a.example.com",
@@ -53,7 +53,7 @@ final class HelloRows {
                         "XN--Z.EXAMPLE.com.",
                         "a".repeat(63) + ".example.com"),
                 named(
-                        "a wildcard stands for neither none nor two, and another proxy's name does not count",
+                        "a wildcard matches neither zero nor two labels, and another proxy's name does not match",
                         Outcome.UNKNOWN_NAME,
                         OTHER_TARGET,
                         "example.com",
@@ -74,14 +74,16 @@ final class HelloRows {
                         "ä.example.com",
                         ".",
                         "a".repeat(256) + Tenants.NAME),
-                Tenants.row("the longest name is told from one that differs in its last letter", (story, caller) -> {
-                    String stem = ("a".repeat(62) + ".").repeat(4);
-                    story.node(setup -> setup.withNames(Tenants.route(stem + "x", Tenants.EXACT_GROUP)));
-                    caller.saying(ClientHello.of(stem + "x."), TARGET).connects();
-                    caller.next()
-                            .saying(ClientHello.of(stem + "y"), OTHER_TARGET)
-                            .connects(Outcome.UNKNOWN_NAME);
-                }));
+                Tenants.row(
+                        "a name of maximum length is distinguished from one that differs in its last letter",
+                        (story, caller) -> {
+                            String stem = ("a".repeat(62) + ".").repeat(4);
+                            story.node(setup -> setup.withNames(Tenants.route(stem + "x", Tenants.EXACT_GROUP)));
+                            caller.saying(ClientHello.of(stem + "x."), TARGET).connects();
+                            caller.next()
+                                    .saying(ClientHello.of(stem + "y"), OTHER_TARGET)
+                                    .connects(Outcome.UNKNOWN_NAME);
+                        }));
     }
 
     private static List<Row> nameless() {
@@ -96,7 +98,7 @@ final class HelloRows {
                                 ClientHello.records(ClientHello.message(new byte[0]), 999),
                                 ClientHello.records(ClientHello.message(ClientHello.filler(9)), 999))),
                 leading(
-                        "so does a hello whose types or lengths lie",
+                        "a hello with invalid types or lengths goes to the default target",
                         Outcome.UNREADABLE,
                         OTHER_TARGET,
                         List.of(
@@ -111,7 +113,7 @@ final class HelloRows {
                                 spoiled(end - 4, 20),
                                 spoiled(end - 6, 22))),
                 leading(
-                        "so does what is no TLS, from its first byte",
+                        "traffic that is not TLS goes to the default target on its first byte",
                         Outcome.NOT_TLS,
                         OTHER_TARGET,
                         List.of("GET / HTTP/1.1\r\n".getBytes(ISO_8859_1), new byte[] {'G'}, spoiled(1, 2))),
@@ -123,25 +125,27 @@ final class HelloRows {
                             caller.isAnswered();
                             story.ticksAfter(60);
                         }),
-                Tenants.row("half a hello gets it after ten seconds, however it trickles", (story, caller) -> {
-                    caller.saying(Arrays.copyOf(caller.stream, 60), OTHER_TARGET)
-                            .opens();
-                    caller.isAcknowledged(caller.bytes(0, 30), 30);
-                    story.ticksAfter(6);
-                    caller.isAcknowledged(caller.bytes(30, 60), 60);
-                    caller.calls(caller.isWokenAfter(4).reading(Outcome.INCOMPLETE));
-                    caller.replays(story.target(caller.synAck()), caller.replay(60));
-                    caller.isSettled();
-                }),
+                Tenants.row(
+                        "an incomplete hello gets the default target after ten seconds, however slowly it arrives",
+                        (story, caller) -> {
+                            caller.saying(Arrays.copyOf(caller.stream, 60), OTHER_TARGET)
+                                    .opens();
+                            caller.isAcknowledged(caller.bytes(0, 30), 30);
+                            story.ticksAfter(6);
+                            caller.isAcknowledged(caller.bytes(30, 60), 60);
+                            caller.calls(caller.isWokenAfter(4).reading(Outcome.INCOMPLETE));
+                            caller.replays(story.target(caller.synAck()), caller.replay(60));
+                            caller.isSettled();
+                        }),
                 closing(
                         "a FIN with the hello reaches the target with it",
                         end + Tenants.NAME.length(),
                         Outcome.ROUTED,
                         TARGET),
                 closing("a FIN within the hello ends the wait", end, Outcome.INCOMPLETE, OTHER_TARGET),
-                closing("so does a FIN in place of a hello", 0, Outcome.SILENT, OTHER_TARGET),
+                closing("a FIN instead of a hello ends the wait", 0, Outcome.SILENT, OTHER_TARGET),
                 Tenants.row(
-                        "a client that resets before its hello troubles no target, nor does a late copy",
+                        "a client that resets before its hello reaches no target, even with a late duplicate",
                         (story, caller) -> {
                             caller.opens();
                             story.client(caller.segment(RST, 0, 0))
@@ -151,7 +155,7 @@ final class HelloRows {
                             story.ticksAfter(60);
                         },
                         CONNECTION_UNKNOWN),
-                Tenants.row("a hello whose listener hears nothing any more is given up", (story, caller) -> {
+                Tenants.row("a pending hello is dropped when its listener gets no more packets", (story, caller) -> {
                     caller.opens();
                     for (int i = 0; i < 5; i++) {
                         story.ticksAfter(3, caller.fed(0, 0));
@@ -178,7 +182,7 @@ final class HelloRows {
                                 .map(header -> ClientHello.join(header, hello))
                                 .toList()),
                 leading(
-                        "what only resembles a PROXY header is no TLS, nor is another protocol behind one",
+                        "a malformed PROXY header, or another protocol after a valid one, is not treated as TLS",
                         Outcome.NOT_TLS,
                         OTHER_TARGET,
                         List.of(
@@ -221,7 +225,7 @@ final class HelloRows {
                     caller.vip = Role.ANYWHERE;
                     caller.connects();
                 }),
-                Tenants.row("a hello gets the route that there is when its name is read", (story, caller) -> {
+                Tenants.row("a hello uses the routes that exist when its name is read", (story, caller) -> {
                     caller.opens();
                     story.node(setup -> setup.withNames(Tenants.route(Tenants.NAME, Tenants.WILD_GROUP)));
                     caller.target = THIRD_TARGET;

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Many connections to a listener with SNI routes. Each {@link Conversation} has a family and a hook by chance. */
+/** Tests many connections to a listener with SNI routes. Each {@link Conversation} uses a random family and hook. */
 @KernelTest
 class HelloTest extends SurroundedTest {
 
@@ -159,7 +159,8 @@ class HelloTest extends SurroundedTest {
             for (forger.port = 30_000; forger.port < 45_000; forger.port++) {
                 forger.isn = 1_000_000 + random.nextInt(1 << 30);
                 forger.cookie = Tcp.in(pass(forger.syn())).sequence() + (1 << 30);
-                if (forger.port % 200 < 2) { // few: one guess in 2^24 is the cookie of the time before
+                // only a few, because one guess in 2^24 matches the previous period's cookie
+                if (forger.port % 200 < 2) {
                     pass(forger.hello());
                 }
             }
@@ -205,7 +206,7 @@ class HelloTest extends SurroundedTest {
             Caller calling = reading.next();
             Caller repeating = calling.next();
             int end = reading.stream.length;
-            // One after the other, since two may share the place where they are remembered.
+            // Run these in sequence, because two evicted connections may be remembered in the same slot.
             givesWayAfter(reading, 50, () -> {});
             story.client(reading.bytes(50, end)).answered(Reason.CONNECTION_UNKNOWN, reading.reset());
 
@@ -220,7 +221,9 @@ class HelloTest extends SurroundedTest {
         });
     }
 
-    /** So many bytes of a client are acknowledged. After what it does then, others take all places. */
+    /**
+     * Gets the given number of client bytes acknowledged, runs {@code then}, and evicts the hello by filling the table.
+     */
     private void givesWayAfter(Caller caller, int bytes, Runnable then) {
         path.hellos().clear();
         caller.opens();
@@ -259,7 +262,7 @@ class HelloTest extends SurroundedTest {
     void a_syn_cookie_stays_valid_for_the_whole_hello_timeout() {
         times(1, random -> {
             Caller caller = new Caller(story);
-            path.hellos().configure(8 * 32_000, true); // eight usual periods
+            path.hellos().configure(8 * 32_000, true); // eight times the default cookie period
             path.hellos().enterPeriod(800);
             caller.getsCookie();
             path.hellos().enterPeriod(808);
@@ -279,7 +282,10 @@ class HelloTest extends SurroundedTest {
         return path.pass(Hook.XDP, Side.CLIENTS, packet.frame(), 0).frame();
     }
 
-    /** Three connections of one port, each over what the last has left. The network mends before a handshake's time is up. */
+    /**
+     * Runs three consecutive connections from one port without clearing state. The network recovers before a handshake
+     * times out.
+     */
     private void histories(Random random) {
         int port = nextPort();
         for (int i = 0; i < 3; i++) {
@@ -300,7 +306,7 @@ class HelloTest extends SurroundedTest {
                 } else if (random.nextBoolean()) {
                     conversation.targetRepeats();
                 } else {
-                    double seconds = 0.35 * (1 << random.nextInt(6)); // no sum is near a limit
+                    double seconds = 0.35 * (1 << random.nextInt(6)); // no sum of these pauses is close to a timeout
                     if (seconds < left) {
                         left -= seconds;
                         conversation.later(seconds);
@@ -355,7 +361,7 @@ class HelloTest extends SurroundedTest {
         return conversation;
     }
 
-    /** Now and then looks for leaks, and does what expiry would. */
+    /** Returns the next client port. Periodically checks for leaks and removes flows as expiry would. */
     private int nextPort() {
         if (++connections % 100 == 0) {
             assertNothingWaits();
@@ -392,7 +398,7 @@ class HelloTest extends SurroundedTest {
         return bytes;
     }
 
-    /** Three parts that make the whole, and up to three more, in any order. */
+    /** Splits the bytes into three parts, adds up to three more parts, and shuffles them. */
     private static List<Part> shuffled(Random random, byte[] bytes) {
         Part middle = anyPart(random, bytes);
         List<Part> parts =

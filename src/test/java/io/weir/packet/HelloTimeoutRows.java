@@ -23,7 +23,7 @@ final class HelloTimeoutRows {
                     caller.calls(caller.isWokenAfter(0.5).reading(Outcome.SILENT));
                     caller.isAnswered();
                 }),
-                Tenants.row("a hello that begins at the last moment has time for its rest", (story, caller) -> {
+                Tenants.row("a hello that starts just before the timeout gets time to complete", (story, caller) -> {
                     story.path().hellos().configure(30_000, true);
                     caller.opens();
                     story.ticksAfter(29.5);

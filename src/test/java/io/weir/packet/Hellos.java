@@ -25,10 +25,10 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** Delayed binding of a {@link DataPath}: reads, ages and clears its tables, and runs its tick. */
+/** The delayed binding of a {@link DataPath}: reads, ages and clears its tables, and runs its timer program. */
 final class Hellos {
 
-    /** Bytes that are kept of a connection. */
+    /** The number of bytes that are buffered per connection. */
     static final int ROOM = 17408;
 
     static final int PLACES = 4096;
@@ -53,7 +53,7 @@ final class Hellos {
         EVICTED
     }
 
-    /** What a packet has caused besides its verdict. */
+    /** The side effects of a packet: counted hellos and injected frames. */
     record Effects(List<Outcome> counted, List<byte[]> fed) {
         static final Effects NONE = new Effects(List.of(), List.of());
     }
@@ -80,12 +80,12 @@ final class Hellos {
         return new Effects(counted(), fed());
     }
 
-    /** The frames that were made to come in as a client's since the last call. */
+    /** The frames that the data path has injected on behalf of clients since the last call. */
     List<byte[]> fed() {
         return tap.take();
     }
 
-    /** The hellos of the usual proxy that were counted since the last call. */
+    /** The hellos that were counted for the default proxy since the last call. */
     List<Outcome> counted() {
         List<Outcome> counted = new ArrayList<>();
         BpfMap map = objects.map(MapShape.HELLO_COUNTS);
@@ -104,7 +104,7 @@ final class Hellos {
         return counted;
     }
 
-    /** The places of the connections that wait. */
+    /** The table slots of the connections that wait for a target. */
     List<Integer> waiting() {
         List<Integer> places = new ArrayList<>();
         objects.map(MapShape.HELLO_SETS).forEach((key, set) -> {
@@ -119,7 +119,7 @@ final class Hellos {
         rewrite(hello -> TIMES.forEach(time -> time.set(hello, time.get(hello) - (long) (seconds * Setup.HZ))));
     }
 
-    /** Changes the length of a second so that the kernel's clock stands in the middle of this period of cookies. */
+    /** Adjusts the jiffies per second so that the kernel's clock is in the middle of the given cookie period. */
     void enterPeriod(int period) {
         BpfMap map = objects.map(MapShape.SETTINGS);
         try (Arena arena = Arena.ofConfined()) {
@@ -138,7 +138,9 @@ final class Hellos {
         });
     }
 
-    /** Moves the time back at which a target declined SACK. A day of the tests' jiffies wraps around, as in the data path. */
+    /**
+     * Ages the timestamp at which a target declined SACK. One day of test jiffies wraps around, as in the data path.
+     */
     void ageSackByDays(double days) {
         Field seen = HelloLayouts.TARGET_OPTIONS.field("sack_seen");
         long day = Integer.toUnsignedLong((int) (86_400L * Setup.HZ));
@@ -153,7 +155,7 @@ final class Hellos {
         }
     }
 
-    /** As if later SYNs had displaced the exact MSS of all cookies. */
+    /** Simulates later SYNs overwriting the stored exact MSS of all cookies. */
     void forgetExactMss() {
         long offset = HelloLayouts.SET.field("exact_mss").offset();
         change(MapShape.HELLO_SETS, set -> set.asSlice(offset).fill((byte) 0));
@@ -167,14 +169,14 @@ final class Hellos {
         });
     }
 
-    /** The tick is a copy of any segment, and serves both families. */
+    /** Runs the timer program. Its input is a copy of an arbitrary segment, and it handles both families. */
     void tick() {
         byte[] frame = Packet.between(Family.V4, OTHER_CLIENT, VIP, new Tcp(1, 1, ACK, 0, 0, new byte[0], new byte[0]))
                 .frame();
         objects.program(BpfObjects.TICK).run(new TestRun(frame, new byte[0], DataPath.LONGEST_MADE, 1, 0));
     }
 
-    /** Forgets all connections, as if later ones had taken their places, and what targets have asked for. */
+    /** Removes all connections, as if they were evicted, and the TCP options learned from targets. */
     void clear() {
         rewrite(hello -> HelloLayouts.HELLO.field("stage").set(hello, 0));
         BpfMap sets = objects.map(MapShape.HELLO_SETS);

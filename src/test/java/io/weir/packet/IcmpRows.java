@@ -32,7 +32,7 @@ final class IcmpRows {
     static List<Row> all() {
         return List.of(
                 Row.of(
-                                "a router's error about what went to a target reaches the client as if about what it sent",
+                                "a router's error about a packet to a target reaches the client with the original quote",
                                 story -> {
                                     story.handshake();
                                     Packet data = story.tcp(CLIENT, VIP, ACK);
@@ -45,7 +45,7 @@ final class IcmpRows {
                             answers(story, TARGET, data.toward(TARGET), data, Integer.MAX_VALUE);
                         })
                         .everywhere(),
-                Row.of("an error about what went to a client reaches the target as if about what it sent", story -> {
+                Row.of("an error about a packet to a client reaches the target with the original quote", story -> {
                     story.handshake();
                     Packet data = story.tcp(TARGET, CLIENT, ACK);
                     asks(story, ROUTER, data.outOf(VIP), data, Integer.MAX_VALUE);
@@ -99,7 +99,7 @@ final class IcmpRows {
                     assertThat(story.flow(CLIENT, VIP, TCP).orElseThrow().idle())
                             .isEqualTo(5);
                 }),
-                Row.of("an error that quotes a quote's padding is not led astray by it", story -> {
+                Row.of("padding after the quote does not affect the translation of an error", story -> {
                     story.handshake();
                     Packet data = story.tcp(CLIENT, VIP, ACK);
                     Packet error = error(story, SERVER_ROUTER, CLIENT, data.toward(TARGET), 8);
@@ -110,7 +110,7 @@ final class IcmpRows {
                     DataPath.Outcome outcome = story.path().run(story.hook(), Side.SERVERS, frame);
                     assertThat(outcome.frame()).isEqualTo(wanted);
                 }),
-                Row.of("an error makes a half-open flow no younger", story -> {
+                Row.of("an error does not refresh a half-open flow", story -> {
                     Packet syn = story.syn(CLIENT, VIP);
                     story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
                     story.later(5);
@@ -120,7 +120,7 @@ final class IcmpRows {
                     assertThat(story.halfOpen(CLIENT, VIP, TCP).orElseThrow().idle())
                             .isEqualTo(5);
                 }),
-                Row.of("an error about a flow that a SYN replaced is about no flow", story -> {
+                Row.of("an error about a flow that a SYN replaced matches no flow", story -> {
                     story.handshake();
                     story.later(2);
                     story.answers(story.tcp(TARGET, CLIENT, RST));
@@ -137,7 +137,7 @@ final class IcmpRows {
                             .sent(error(story, ROUTER, OTHER_TARGET, synAck, Integer.MAX_VALUE)
                                     .routed(Side.SERVERS, OTHER_TARGET));
                 }),
-                Row.of("a quote with extension headers is matched by what is behind them", story -> {
+                Row.of("a quote with extension headers is matched by its transport header", story -> {
                             story.handshake();
                             Packet data = story.tcp(CLIENT, VIP, ACK)
                                     .withExtensions(
@@ -156,7 +156,7 @@ final class IcmpRows {
                         })
                         .in(Family.V6)
                         .everywhere(),
-                Row.of("an error that quotes a later piece behind a fragment header passes", story -> {
+                Row.of("an error that quotes a later fragment behind a fragment header passes", story -> {
                             story.handshake();
                             Packet piece =
                                     story.udp(CLIENT, TARGET, 1400).pieces(600).getLast();
@@ -189,7 +189,7 @@ final class IcmpRows {
                         })
                         .everywhere()
                         .counting(Reason.ICMP_UNMATCHED),
-                Row.of("at egress an error to a target is not ours", story -> {
+                Row.of("at egress an error to a target is not translated", story -> {
                             story.handshake();
                             Packet data = story.tcp(TARGET, CLIENT, ACK).outOf(VIP);
                             story.here(Side.SERVERS, error(story, ROUTER, VIP, data, 100))
@@ -197,7 +197,7 @@ final class IcmpRows {
                         })
                         .at(Hook.EGRESS)
                         .counting(Reason.ICMP_UNMATCHED),
-                Row.of("an error that quotes a later piece passes", story -> {
+                Row.of("an error that quotes a later fragment passes", story -> {
                             story.handshake();
                             Packet piece = story.tcp(CLIENT, TARGET, ACK).as(new Packet.Piece(8, false));
                             story.here(Side.SERVERS, error(story, SERVER_ROUTER, CLIENT, piece, 100))

@@ -31,10 +31,10 @@ import java.util.stream.Stream;
 /** Writes a {@link Setup} into the maps. */
 final class Installation {
 
-    /** The smallest table with a list of members. */
+    /** The size of the smallest target table that has a member list. */
     private static final int LISTED = 64;
 
-    /** Between the beginnings of two tables, so that each list has room for all targets. */
+    /** The distance between two target tables, so that each member list has room for all targets. */
     private static final int ROOM = 1024;
 
     private final BpfObjects objects;
@@ -44,7 +44,7 @@ final class Installation {
     private int generation;
     private Set<Optional<IpAddress>> before = Set.of();
 
-    /** @param room flows that the table takes at most, whatever the setup says */
+    /** @param room the capacity of the flow table, which overrides the setup */
     Installation(BpfObjects objects, Surroundings surroundings, int room) {
         this.room = room;
         this.objects = objects;
@@ -201,7 +201,8 @@ final class Installation {
                 for (Family family : Family.values()) {
                     Setup.Slice of = new Setup.Slice(group, family);
                     List<Integer> slots = setup.slots().getOrDefault(of, List.of());
-                    // Each slot many times, which changes no choice: small tables have no list of members.
+                    // Repeat the slots, because small tables have no member list. This does not change which target is
+                    // chosen.
                     int times = slots.isEmpty() ? 0 : Math.ceilDiv(LISTED, slots.size());
                     ServiceAbi.Group.OFFSET.set(slice, offset);
                     ServiceAbi.Group.SIZE.set(slice, slots.size() * times);
@@ -295,7 +296,7 @@ final class Installation {
         }
     }
 
-    /** An entry for each block of ports with the same first bits. */
+    /** Writes one entry for each aligned block of ports in the range. */
     private void range(PortRange ports, MemorySegment listener, MemorySegment service, Arena arena) {
         MemorySegment key = ServiceAbi.RangeKey.LAYOUT.allocate(arena);
         for (PortRange block : ports.blocks()) {
@@ -313,7 +314,8 @@ final class Installation {
         for (Setup.Listener listener : setup.listeners()) {
             for (Protocol protocol : listener.protocols()) {
                 int own = protocol == Protocol.TCP ? 1 : 2;
-                int all = listener.ports().isOnePort() ? own : own | own << 2; // its targets may answer from there
+                // the listener's targets may reply from these ports
+                int all = listener.ports().isOnePort() ? own : own | own << 2;
                 for (int port = listener.port(); port <= listener.lastPort(); port++) {
                     bits.merge(port, all, (a, b) -> a | b);
                 }

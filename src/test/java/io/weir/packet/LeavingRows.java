@@ -20,8 +20,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Rows about targets that take no new connections, because they are unhealthy, cut off, drained or gone: a client's port that is
- * known with one gets another, and forged packets move nobody.
+ * Rows about targets that accept no new connections because they are unhealthy, drained, removed or have an open
+ * circuit. A client port that used such a target gets another one, and forged packets move no connection.
  */
 final class LeavingRows {
 
@@ -29,24 +29,26 @@ final class LeavingRows {
 
     static List<Row> all() {
         return List.of(
-                Row.of("a SYN of a port whose target takes none goes to another, also after an RST", story -> {
-                            story.handshake();
-                            story.asks(story.tcp(CLIENT, VIP, RST));
-                            leave(story);
-                            begin(story);
-                            Packet ack = story.tcp(CLIENT, VIP, ACK);
-                            story.client(ack)
-                                    .ending(TARGET)
-                                    .counting(OTHER_TARGET, Count.HANDSHAKES)
-                                    .confirming(OTHER_TARGET, Setup.PROXY)
-                                    .sent(story.forwarded(ack, OTHER_TARGET));
-                            Packet data = story.tcp(OTHER_TARGET, CLIENT, ACK);
-                            story.leaves(story.target(data), story.returned(data));
-                            assertThat(story.flow(TARGET, CLIENT, TCP)).isEmpty();
-                        })
+                Row.of(
+                                "a SYN from a port whose target is unavailable goes to another target, also after an RST",
+                                story -> {
+                                    story.handshake();
+                                    story.asks(story.tcp(CLIENT, VIP, RST));
+                                    leave(story);
+                                    begin(story);
+                                    Packet ack = story.tcp(CLIENT, VIP, ACK);
+                                    story.client(ack)
+                                            .ending(TARGET)
+                                            .counting(OTHER_TARGET, Count.HANDSHAKES)
+                                            .confirming(OTHER_TARGET, Setup.PROXY)
+                                            .sent(story.forwarded(ack, OTHER_TARGET));
+                                    Packet data = story.tcp(OTHER_TARGET, CLIENT, ACK);
+                                    story.leaves(story.target(data), story.returned(data));
+                                    assertThat(story.flow(TARGET, CLIENT, TCP)).isEmpty();
+                                })
                         .everywhere(),
                 Row.of(
-                                "until its handshake is complete the earlier connection goes on: the SYN may be forged",
+                                "the earlier connection continues until the new handshake completes, because the SYN may be forged",
                                 story -> {
                                     story.handshake();
                                     leave(story);
@@ -83,13 +85,13 @@ final class LeavingRows {
                     assertThat(story.halfOpen(CLIENT, VIP, TCP)).isEmpty();
                     story.asks(story.tcp(CLIENT, VIP, ACK));
                 }),
-                Row.of("a SYN that is sent again leaves a target that takes none any more", story -> {
+                Row.of("a retransmitted SYN leaves a target that has become unavailable", story -> {
                     Packet syn = story.syn(CLIENT, VIP);
                     story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
                     leave(story);
                     story.client(syn).counting(OTHER_TARGET, Count.SYNS).sent(story.forwarded(syn, OTHER_TARGET));
                 }),
-                Row.of("and is turned away where no target is left", story -> {
+                Row.of("a retransmitted SYN is refused if no target is left", story -> {
                             Packet syn = story.syn(CLIENT, VIP);
                             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
                             story.weights();
@@ -97,7 +99,7 @@ final class LeavingRows {
                             story.client(story.syn(OTHER_CLIENT, VIP)).dropped(Reason.NO_TARGET);
                         })
                         .counting(Reason.NO_TARGET),
-                Row.of("datagrams leave a target that takes none within a second", story -> {
+                Row.of("datagrams leave an unavailable target within a second", story -> {
                             story.exchange();
                             leave(story);
                             story.asks(story.udp(CLIENT, VIP));
@@ -107,7 +109,7 @@ final class LeavingRows {
                             story.client(datagram).sent(story.forwarded(datagram, OTHER_TARGET));
                         })
                         .everywhere(),
-                Row.of("those of a flow that is not confirmed leave it at once", story -> {
+                Row.of("datagrams of an unconfirmed flow leave an unavailable target at once", story -> {
                     story.asks(story.udp(CLIENT, VIP));
                     leave(story);
                     Packet datagram = story.udp(CLIENT, VIP);
@@ -139,7 +141,7 @@ final class LeavingRows {
                                 .sent(story.forwarded(syn, OTHER_TARGET));
                     }
                 }),
-                Row.of("and refused where there is none", story -> {
+                Row.of("a target that is its own client is refused if there is no other target", story -> {
                             Role[] others = Arrays.stream(Role.values())
                                     .filter(role -> role.isTarget() && role != TARGET)
                                     .toArray(Role[]::new);
@@ -163,19 +165,20 @@ final class LeavingRows {
                                     .rewritten(Reason.LOCAL_TARGET, syn.toward(LOOPBACK_TARGET));
                         })
                         .counting(Reason.LOCAL_TARGET),
-                Row.of("but with another target in NAT it is refused at once", story -> {
+                Row.of("a loopback client with a remote target in NAT is refused at once", story -> {
                             story.node(setup -> setup.withholding(false, LOOPBACK_TARGET));
                             Packet syn = story.syn(LOOPBACK_TARGET, VIP);
                             story.here(Side.LOOPBACK, syn)
                                     .rejected(RejectRows.reset(syn, RST | ACK, 0, Story.CLIENT_ISN + 1 + 3));
                         })
                         .counting(Reason.REJECTED),
-                Row.of("what a target says to its own connection of a client's port is left to it", story -> {
+                Row.of("a target's packets on a direct connection with a client's port are not translated", story -> {
                             Packet syn = story.syn(CLIENT, VIP);
                             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
                             Packet data = story.tcp(TARGET, CLIENT, ACK);
                             story.target(data).passed(Reason.NOT_SERVICE);
-                            story.client(syn).sent(story.forwarded(syn)); // the only target: it may have ended by now
+                            // the only target is used, because the earlier connection may have ended by now
+                            story.client(syn).sent(story.forwarded(syn));
                             story.weights(TARGET, OTHER_TARGET);
                             story.client(syn)
                                     .counting(OTHER_TARGET, Count.SYNS)

@@ -15,7 +15,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Two processors ask one limit of new connections, while the kernel's clock goes on. */
+/** Two processors use the same rate limit while the kernel's clock advances. */
 @KernelTest
 class LimitRaceTest extends SurroundedTest {
 
@@ -45,7 +45,7 @@ class LimitRaceTest extends SurroundedTest {
         });
     }
 
-    /** Sends the SYN of one port after the other, each until it is let through, and so rewritten. */
+    /** Sends a SYN from each port in turn, and repeats it until the limit lets it through. */
     private void flood(BpfProgram program, int firstPort) {
         int index = surroundings.index(Side.CLIENTS);
         for (int port = firstPort; opened.get() < CONNECTIONS; port++) {

@@ -23,22 +23,20 @@ final class LimitRows {
 
     static List<Row> all() {
         return List.of(
-                Row.of(
-                                "a client opens as many connections at once as its burst, and then one for each part of a second",
-                                story -> {
-                                    story.node(setup -> setup.withLimits(sources(2, 3)));
-                                    for (int i = 0; i < 3; i++) {
-                                        opens(story, i);
-                                    }
-                                    story.client(from(story, 3)).dropped(Reason.SOURCE_LIMITED);
-                                    story.later(0.4);
-                                    story.client(from(story, 3)).dropped(Reason.SOURCE_LIMITED);
-                                    story.later(0.2);
-                                    opens(story, 3);
-                                    story.client(from(story, 4)).dropped(Reason.SOURCE_LIMITED);
-                                })
+                Row.of("a client can open its burst at once, and then connections at the configured rate", story -> {
+                            story.node(setup -> setup.withLimits(sources(2, 3)));
+                            for (int i = 0; i < 3; i++) {
+                                opens(story, i);
+                            }
+                            story.client(from(story, 3)).dropped(Reason.SOURCE_LIMITED);
+                            story.later(0.4);
+                            story.client(from(story, 3)).dropped(Reason.SOURCE_LIMITED);
+                            story.later(0.2);
+                            opens(story, 3);
+                            story.client(from(story, 4)).dropped(Reason.SOURCE_LIMITED);
+                        })
                         .counting(Reason.SOURCE_LIMITED),
-                Row.of("what a client leaves unused in a long time is no more than a burst", story -> {
+                Row.of("an idle client accumulates no more than one burst", story -> {
                             story.node(setup -> setup.withLimits(sources(100, 2)));
                             opens(story, 0);
                             story.later(20);
@@ -47,14 +45,14 @@ final class LimitRows {
                             story.client(from(story, 3)).dropped(Reason.SOURCE_LIMITED);
                         })
                         .counting(Reason.SOURCE_LIMITED),
-                Row.of("one client's limit is not another's", story -> {
+                Row.of("each client has its own limit", story -> {
                             story.node(setup -> setup.withLimits(sources(1, 1)));
                             opens(story, 0);
                             story.client(from(story, 1)).dropped(Reason.SOURCE_LIMITED);
                             Packet other = story.syn(OTHER_CLIENT, VIP);
                             if (story.v4()) {
                                 story.client(other).counting(Count.SYNS).sent(story.forwarded(other));
-                            } else { // of the same /64
+                            } else { // another address in the same /64
                                 story.client(other).dropped(Reason.SOURCE_LIMITED);
                             }
                             String elsewhere = story.v4() ? "192.0.2.12" : "2001:db8:c:1::10";
@@ -62,7 +60,7 @@ final class LimitRows {
                             story.client(far).counting(Count.SYNS).sent(story.forwarded(far));
                         })
                         .counting(Reason.SOURCE_LIMITED),
-                Row.of("a connection that is there is not counted again, and never refused", story -> {
+                Row.of("an existing connection is not counted again, and never refused", story -> {
                             story.node(setup -> setup.withLimits(sources(1, 1)));
                             Packet syn = story.syn(CLIENT, VIP);
                             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
@@ -78,7 +76,7 @@ final class LimitRows {
                             story.answers(story.tcp(TARGET, CLIENT, ACK));
                         })
                         .counting(Reason.SOURCE_LIMITED),
-                Row.of("one that began elsewhere is adopted whatever the limits", story -> {
+                Row.of("a connection that began elsewhere is adopted despite the limits", story -> {
                             story.node(setup -> setup.withLimits(sources(1, 1)));
                             opens(story, 0);
                             Packet data = story.tcp(CLIENT, VIP, ACK);
@@ -93,7 +91,7 @@ final class LimitRows {
                             story.client(other).dropped(Reason.SOURCE_LIMITED);
                         })
                         .counting(Reason.SOURCE_LIMITED),
-                Row.of("a target is sent no more than its limit, whoever they come from", story -> {
+                Row.of("a target's limit applies to all clients together", story -> {
                             story.node(setup -> setup.withLimits(RateLimits.ofTargets(new Rate(1, 2))));
                             opens(story, 0);
                             Packet other = story.syn(OTHER_CLIENT, VIP);
@@ -106,7 +104,7 @@ final class LimitRows {
                                     .sent(story.forwarded(syn, OTHER_TARGET));
                         })
                         .counting(Reason.TARGET_LIMITED),
-                Row.of("a client over its limit takes nothing of a target's", story -> {
+                Row.of("a client over its limit does not use up the target's limit", story -> {
                             Rate one = new Rate(1, 1);
                             story.node(setup ->
                                     setup.withLimits(new RateLimits(Optional.of(one), Optional.of(new Rate(1, 2)))));
@@ -118,7 +116,7 @@ final class LimitRows {
                             story.client(other).counting(Count.SYNS).sent(story.forwarded(other));
                         })
                         .counting(Reason.SOURCE_LIMITED),
-                Row.of("a limit that changes begins with a full bucket, and one that is gone limits nothing", story -> {
+                Row.of("a changed limit starts with a full bucket, and a removed limit has no effect", story -> {
                             story.node(setup -> setup.withLimits(sources(1000, 1)));
                             opens(story, 0);
                             story.client(from(story, 1)).dropped(Reason.SOURCE_LIMITED);

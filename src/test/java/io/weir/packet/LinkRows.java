@@ -31,7 +31,7 @@ final class LinkRows {
                         })
                         .in(Family.V6)
                         .counting(Reason.LINK_LOCAL),
-                Row.of("what only the stack could carry there is dropped", story -> {
+                Row.of("a packet to a link-local target that would need the stack is dropped", story -> {
                             story.weights(LINK_TARGET);
                             handshake(story, LINK_TARGET);
                             Packet data = story.tcp(CLIENT, VIP, ACK);

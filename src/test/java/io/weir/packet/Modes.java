@@ -21,11 +21,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The modes of all listeners, written over what {@link Installation} has installed.
+ * The modes of all listeners. They overwrite what {@link Installation} has written.
  *
- * @param flags of {@code enum service_flag}
- * @param sources the hosts whose addresses the listeners name as source addresses
- * @param ports how many source ports there are, from {@link #FIRST_PORT} on
+ * @param flags the bits of {@code enum service_flag}
+ * @param sources the hosts whose addresses the listeners use as source addresses
+ * @param ports the number of source ports, starting at {@link #FIRST_PORT}
  */
 public record Modes(int flags, List<Role> sources, int ports, int share, int shares, int guePort) {
 
@@ -37,7 +37,7 @@ public record Modes(int flags, List<Role> sources, int ports, int share, int sha
 
     private static final int SETS = 2;
 
-    /** With one source port, so that a row knows it. */
+    /** Modes with a single source port, so that a row can predict it. */
     public static Modes of(int flags) {
         return new Modes(flags, List.of(), 1, 0, 1, 0);
     }
@@ -79,7 +79,7 @@ public record Modes(int flags, List<Role> sources, int ports, int share, int sha
                     .forEach((field, value) -> settings.writeInt(0, field.offset(), value));
             for (int word = 0;
                     word < NodeAbi.Settings.NO_VIPS.count();
-                    word++) { // the installation knows no source address
+                    word++) { // Installation writes no source address
                 settings.writeInt(0, NodeAbi.Settings.NO_VIPS.offset() + 4L * word, 0);
             }
             List.of(MapShape.SERVICES, MapShape.RANGES).forEach(name -> listeners(objects.map(name), numbers, arena));
@@ -123,7 +123,7 @@ public record Modes(int flags, List<Role> sources, int ports, int share, int sha
         }
     }
 
-    /** Empties the index, with what it remembers of TIME-WAIT. */
+    /** Empties the source port index, including its TIME-WAIT entries. */
     static void forgetPorts(BpfObjects objects) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment id = objects.map(MapShape.PORT_INDEX).element(arena);

@@ -8,10 +8,10 @@ import static io.weir.packet.Transport.ACK;
 import java.util.List;
 import java.util.Map;
 
-/** Neither end of a spliced flow is promised options that the other one declines. */
+/** Rows that check that neither end of a spliced flow is offered TCP options that the other end declines. */
 final class OfferRows {
 
-    /** What Linux answers by a SYN cookie to a SYN without timestamps. */
+    /** The options of a Linux SYN cookie reply to a SYN without timestamps. */
     private static final SynOptions BY_COOKIE = new SynOptions(1460, false, ABSENT);
 
     private OfferRows() {}
@@ -38,13 +38,13 @@ final class OfferRows {
                     story.path().hellos().ageSackByDays(0.6);
                     caller.next().getsCookie();
                 }),
-                Tenants.row("a client without SACK takes it from no other", (story, caller) -> {
+                Tenants.row("a client without SACK does not disable it for other clients", (story, caller) -> {
                     caller.options = new SynOptions(1460, false, 7);
                     caller.targetOptions = BY_COOKIE;
                     caller.connects();
                     caller.next().connects();
                 }),
-                Tenants.row("a target is told the client's exact MSS", (story, caller) -> {
+                Tenants.row("a target is offered the client's exact MSS", (story, caller) -> {
                     for (int mss : new int[] {88, 511, 512, 1152, 1380, 1452, 8960}) {
                         caller.port++;
                         caller.options = new SynOptions(mss, true, 7);
@@ -52,7 +52,7 @@ final class OfferRows {
                     }
                 }),
                 Tenants.row(
-                        "or a little less, if a flood has displaced it",
+                        "a target is offered a slightly smaller MSS if a flood has evicted the exact one",
                         (story, caller) -> Map.of(
                                         511, 48, 512, 512, 536, 512, 1152, 1140, 1220, 1220, 1360, 1340, 1452, 1440,
                                         8960, 1460)
@@ -64,13 +64,15 @@ final class OfferRows {
                                     caller.options = new SynOptions(told, true, 7);
                                     caller.calls();
                                 })),
-                Tenants.row("a target that repeats a client's small MSS lowers no other's", (story, caller) -> {
-                    caller.options = new SynOptions(512, true, 7);
-                    caller.targetOptions = caller.options;
-                    caller.saying(ClientHello.ofLength(1400), TARGET).calls();
-                    caller.replays(caller.confirmed(story.target(caller.synAck())), caller.replay(512));
-                    caller.next().connects();
-                }),
+                Tenants.row(
+                        "a target that echoes a client's small MSS does not lower it for other clients",
+                        (story, caller) -> {
+                            caller.options = new SynOptions(512, true, 7);
+                            caller.targetOptions = caller.options;
+                            caller.saying(ClientHello.ofLength(1400), TARGET).calls();
+                            caller.replays(caller.confirmed(story.target(caller.synAck())), caller.replay(512));
+                            caller.next().connects();
+                        }),
                 Tenants.row("a target's MSS below 536 holds for each replay and for later clients", (story, caller) -> {
                     caller.targetOptions = new SynOptions(512, true, 7);
                     caller.saying(ClientHello.ofLength(1400), TARGET).opens();

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Counts and lists follow one definition of an open connection, and tell proxies apart. */
+/** Tests that counters and listings use the same definition of an open connection, and keep proxies separate. */
 @KernelTest
 class OpenConnectionsTest extends SurroundedTest {
 

@@ -44,14 +44,14 @@ final class PickUpRows {
                                     .sent(story.forwarded(syn, OTHER_TARGET));
                         })
                         .counting(Reason.PICKED_UP),
-                Row.of("it is over when that leaves by egress as well", story -> {
+                Row.of("a connection picked up by its client's FIN also ends by a target's FIN at egress", story -> {
                             adopt(story, FIN | ACK);
                             Packet fin = taking(story, FIN | ACK);
                             story.leaves(story.target(fin).confirming(TARGET), story.returned(fin));
                             FlowRows.assertStates(story, State.CLOSING, FIN_CLIENT | FIN_TARGET | OVER);
                         })
                         .at(Hook.EGRESS),
-                Row.of("until then it goes on, as half closed as it is", story -> {
+                Row.of("a connection picked up by its client's FIN continues half closed", story -> {
                             adopt(story, FIN | ACK);
                             Packet data = taking(story, ACK);
                             story.leaves(story.target(data).confirming(TARGET), story.returned(data));
@@ -60,7 +60,7 @@ final class PickUpRows {
                             FlowRows.assertStates(story, State.CLOSING, FIN_CLIENT | FIN_TARGET | OVER);
                         })
                         .counting(Reason.PICKED_UP),
-                Row.of("a FIN before the answer to what was picked up counts as well", story -> {
+                Row.of("a FIN before the target's first answer on a picked-up connection is recorded", story -> {
                             adopt(story, ACK);
                             story.asks(story.tcp(CLIENT, VIP, FIN | ACK));
                             assertThat(story.halfOpen(CLIENT, VIP, TCP)
@@ -75,7 +75,7 @@ final class PickUpRows {
                             FlowRows.assertStates(story, State.CLOSING, FIN_CLIENT | FIN_TARGET | OVER);
                         })
                         .counting(Reason.PICKED_UP),
-                Row.of("a target's FIN that confirms what was picked up is its end of the connection", story -> {
+                Row.of("a target's FIN that confirms a picked-up connection also closes its side", story -> {
                             adopt(story, ACK);
                             Packet fin = story.tcp(TARGET, CLIENT, FIN | ACK);
                             story.leaves(story.target(fin).confirming(TARGET), story.returned(fin));
@@ -84,7 +84,7 @@ final class PickUpRows {
                             FlowRows.assertStates(story, State.CLOSING, FIN_CLIENT | FIN_TARGET);
                         })
                         .counting(Reason.PICKED_UP),
-                Row.of("a client's FIN that completes the handshake is its end of the connection", story -> {
+                Row.of("a client's FIN that completes the handshake also closes its side", story -> {
                             HandshakeRows.opened(story);
                             Packet fin = story.tcp(CLIENT, VIP, FIN | ACK);
                             story.client(fin)
@@ -96,7 +96,7 @@ final class PickUpRows {
                             FlowRows.assertStates(story, State.CLOSING, FIN_CLIENT | FIN_TARGET | OVER);
                         })
                         .everywhere(),
-                Row.of("an RST that belongs to no connection leaves nothing that lasts", story -> {
+                Row.of("an RST without a connection leaves no lasting state", story -> {
                             Packet reset = story.tcp(CLIENT, VIP, RST);
                             story.client(reset).noting(Reason.PICKED_UP).sent(story.forwarded(reset));
                             story.client(reset).sent(story.forwarded(reset));

@@ -39,16 +39,18 @@ final class PoolRows {
 
     private static List<Row> algorithms() {
         return List.of(
-                Row.of("round robin takes turns, and a repeated SYN keeps its target and takes no turn", story -> {
-                    pool(story, TURNS, TARGET, OTHER_TARGET, TARGET);
-                    opens(story, 1, TARGET);
-                    story.asks(from(story, 1, story.syn(CLIENT, VIP)));
-                    opens(story, 2, OTHER_TARGET);
-                    opens(story, 3, TARGET);
-                    opens(story, 4, TARGET);
-                    opens(story, 5, OTHER_TARGET);
-                }),
-                Row.of("datagrams of one flow take one turn", story -> {
+                Row.of(
+                        "round robin alternates targets, and a repeated SYN keeps its target without advancing it",
+                        story -> {
+                            pool(story, TURNS, TARGET, OTHER_TARGET, TARGET);
+                            opens(story, 1, TARGET);
+                            story.asks(from(story, 1, story.syn(CLIENT, VIP)));
+                            opens(story, 2, OTHER_TARGET);
+                            opens(story, 3, TARGET);
+                            opens(story, 4, TARGET);
+                            opens(story, 5, OTHER_TARGET);
+                        }),
+                Row.of("datagrams of one flow advance round robin once", story -> {
                     pool(story, TURNS, TARGET, OTHER_TARGET);
                     story.asks(story.udp(CLIENT, VIP));
                     story.asks(story.udp(CLIENT, VIP));
@@ -106,7 +108,7 @@ final class PoolRows {
                         })
                         .counting(Reason.TARGET_FULL),
                 Row.of(
-                                "a connection that its client has reset gives its place up, and the next one from its port needs a new one",
+                                "a connection that its client has reset frees its place at the target, and the port's next one needs a new place",
                                 story -> {
                                     pool(story, oneEach, TARGET);
                                     connects(story, 1, TARGET);
@@ -117,7 +119,7 @@ final class PoolRows {
                                             .dropped(Reason.TARGET_FULL);
                                 })
                         .counting(Reason.TARGET_FULL),
-                Row.of("with :reject, a client is told that all targets are full", story -> {
+                Row.of("with :reject, a client is rejected when all targets are full", story -> {
                             story.node(setup -> setup.withListeners(setup.listeners().stream()
                                     .map(Setup.Listener::rejecting)
                                     .toList()));
@@ -147,17 +149,14 @@ final class PoolRows {
                             story.client(story.syn(FAR_CLIENT, VIP)).dropped(Reason.DENIED);
                         })
                         .counting(Reason.DENIED),
-                Row.of(
-                                "a client that is denied keeps the connections that it has, and is told nothing about new ones",
-                                story -> {
-                                    story.handshake();
-                                    RejectRows.nobody(story);
-                                    story.pool(Pooling.NONE.withAccess(
-                                            Map.of(new Cidr(CLIENT.address(story.family()), 0), false)));
-                                    story.asks(story.tcp(CLIENT, VIP, ACK));
-                                    story.client(from(story, 1, story.syn(CLIENT, VIP)))
-                                            .dropped(Reason.DENIED);
-                                })
+                Row.of("a denied client keeps its connections, and new ones are dropped silently", story -> {
+                            story.handshake();
+                            RejectRows.nobody(story);
+                            story.pool(Pooling.NONE.withAccess(
+                                    Map.of(new Cidr(CLIENT.address(story.family()), 0), false)));
+                            story.asks(story.tcp(CLIENT, VIP, ACK));
+                            story.client(from(story, 1, story.syn(CLIENT, VIP))).dropped(Reason.DENIED);
+                        })
                         .counting(Reason.DENIED),
                 Row.of("a denied client of a proxy with SNI routes gets no answer", story -> {
                             story.routeByName();

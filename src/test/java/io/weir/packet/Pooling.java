@@ -20,11 +20,11 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The options of all listeners for the choice of a target, written over what {@link Installation} has installed.
+ * The load balancing options of all listeners. They overwrite what {@link Installation} has written.
  *
- * @param flags of {@code enum service_flag}
+ * @param flags the bits of {@code enum service_flag}
  * @param access whether each prefix is allowed
- * @param limits the {@code :max-connections} of targets
+ * @param limits the {@code :max-connections} of each target
  */
 record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Integer> limits, ProxyOptions options) {
 
@@ -60,7 +60,7 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
                 new ProxyOptions(0, 0, 7, STORED_SECONDS, prefixV4, prefixV6));
     }
 
-    /** Leaves only these targets in the group, with a slot each in this order, and the slots many times over. */
+    /** Makes the group a repeating sequence of these targets, in this order. */
     static Setup inTurns(Setup setup, Role... turns) {
         Role[] slots = IntStream.range(0, turns.length * Math.ceilDiv(256, turns.length))
                 .mapToObj(slot -> turns[slot % turns.length])
@@ -126,13 +126,13 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
         });
     }
 
-    /** Forgets turns, loads and clients. */
+    /** Clears the round robin positions, the loads and the stored clients. */
     static void forget(BpfObjects objects) {
         DataPath.deleteAll(objects.map(MapShape.PERSISTENCE));
         forgetAllButClients(objects);
     }
 
-    /** After this, only the table of stored clients can explain why a client keeps its server. */
+    /** Clears everything but the stored clients, so that only persistence can keep a client on its server. */
     static void forgetAllButClients(BpfObjects objects) {
         try (Arena arena = Arena.ofConfined()) {
             for (String name : List.of(MapShape.TURNS, MapShape.LOADS, MapShape.FIRST_CHOICES, MapShape.SAVED_SYNS)) {
@@ -142,7 +142,7 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
         }
     }
 
-    /** Without the places of an array that are all zero. */
+    /** The entries of a map, without array elements that are all zero. */
     private static Map<MemorySegment, MemorySegment> entries(BpfMap map, Arena arena) {
         Map<MemorySegment, MemorySegment> all = new HashMap<>();
         MemorySegment zero = arena.allocate(map.valueSize(), 8);

@@ -24,7 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Rows about the first packet on this node of a flow that a peer carried. In these rows, a new choice of the target would be
+ * Rows about the first local packet of a flow that was replicated from a peer. In these rows, a new flow would go to
  * OTHER_TARGET.
  */
 final class PromotionRows {
@@ -45,7 +45,7 @@ final class PromotionRows {
 
     private static List<Row> taken() {
         return List.of(
-                Row.of("a client's segment of a flow that a peer carried goes to the target it had there", story -> {
+                Row.of("a client's segment of a replicated flow goes to that flow's target", story -> {
                             carriedByPeer(story, TCP);
                             Packet data = story.tcp(CLIENT, VIP, ACK);
                             story.client(data).promoting(TARGET).sent(story.forwarded(data));
@@ -60,7 +60,7 @@ final class PromotionRows {
                             story.answers(story.tcp(TARGET, CLIENT, ACK));
                         })
                         .counting(Reason.PROMOTED),
-                Row.of("a target's segment of a flow that a peer carried is the VIP's, and the flow goes on", story -> {
+                Row.of("a target's segment of a replicated flow is translated, and the flow continues", story -> {
                             carriedByPeer(story, TCP);
                             Packet data = story.tcp(TARGET, CLIENT, ACK);
                             story.leaves(story.target(data).promoting(TARGET), story.returned(data));
@@ -70,7 +70,7 @@ final class PromotionRows {
                         })
                         .everywhere()
                         .counting(Reason.PROMOTED),
-                Row.of("a client's datagram of a flow that a peer carried goes to the target it had there", story -> {
+                Row.of("a client's datagram of a replicated flow goes to that flow's target", story -> {
                             carriedByPeer(story, UDP);
                             Packet datagram = story.udp(CLIENT, VIP);
                             story.client(datagram).promoting(TARGET).sent(story.forwarded(datagram));
@@ -78,24 +78,22 @@ final class PromotionRows {
                             story.answers(story.udp(TARGET, CLIENT));
                         })
                         .counting(Reason.PROMOTED),
-                Row.of(
-                                "a target's datagram of a flow that a peer carried is the VIP's, and the flow goes on",
-                                story -> {
-                                    carriedByPeer(story, UDP);
-                                    Packet datagram = story.udp(TARGET, CLIENT);
-                                    story.leaves(story.target(datagram).promoting(TARGET), story.returned(datagram));
-                                    story.asks(story.udp(CLIENT, VIP));
-                                })
+                Row.of("a target's datagram of a replicated flow is translated, and the flow continues", story -> {
+                            carriedByPeer(story, UDP);
+                            Packet datagram = story.udp(TARGET, CLIENT);
+                            story.leaves(story.target(datagram).promoting(TARGET), story.returned(datagram));
+                            story.asks(story.udp(CLIENT, VIP));
+                        })
                         .everywhere()
                         .counting(Reason.PROMOTED),
-                Row.of("a datagram is promoted where those that are not proven are not confirmed", story -> {
+                Row.of("a replicated UDP flow is promoted even when unverified flows are not confirmed", story -> {
                             carriedByPeer(story, UDP);
                             story.node(setup -> setup.withHighWatermark(0));
                             Packet datagram = story.udp(CLIENT, VIP);
                             story.client(datagram).promoting(TARGET).sent(story.forwarded(datagram));
                         })
                         .counting(Reason.PROMOTED),
-                Row.of("flows of one client's port to several VIPs are told apart, both ways", story -> {
+                Row.of("flows from one client port to several VIPs are distinguished in both directions", story -> {
                             otherVip(story);
                             carriedByPeer(story, TCP);
                             story.carriedByPeer(CLIENT, OTHER_VIP, OTHER_TARGET, TCP);
@@ -122,7 +120,7 @@ final class PromotionRows {
                                             story.key(CLIENT, VIP, TCP), new Tables.Totals(1, data.network().length));
                         })
                         .counting(Reason.PROMOTED),
-                Row.of("errors about a flow that a peer carries are translated and promote nothing", story -> {
+                Row.of("errors about a replicated flow are translated and do not promote it", story -> {
                             carriedByPeer(story, TCP);
                             Packet data = story.tcp(CLIENT, VIP, ACK);
                             IcmpRows.answers(story, SERVER_ROUTER, data.toward(TARGET), data, Integer.MAX_VALUE);
@@ -137,14 +135,14 @@ final class PromotionRows {
 
     private static List<Row> closing() {
         return List.of(
-                Row.of("a client's RST that is the first here reaches the target and leaves its mark", story -> {
+                Row.of("a client's RST as the first local packet reaches the target and is recorded", story -> {
                             carriedByPeer(story, TCP);
                             Packet reset = story.tcp(CLIENT, VIP, RST);
                             story.client(reset).promoting(TARGET).sent(story.forwarded(reset));
                             assertFlow(story, State.ESTABLISHED, RESET);
                         })
                         .counting(Reason.PROMOTED),
-                Row.of("a target's RST that is the first here reaches the client and closes", story -> {
+                Row.of("a target's RST as the first local packet reaches the client and closes the flow", story -> {
                             carriedByPeer(story, TCP);
                             Packet reset = story.tcp(TARGET, CLIENT, RST);
                             story.leaves(story.target(reset).promoting(TARGET), story.returned(reset));
@@ -169,12 +167,12 @@ final class PromotionRows {
 
     private static List<Row> begunAnew() {
         return List.of(
-                Row.of("a SYN takes no flow of a peer's, and a handshake that completes makes it void", story -> {
+                Row.of("a SYN does not promote a replicated flow, and a completed handshake replaces it", story -> {
                     carriedByPeer(story, TCP);
                     story.handshake(CLIENT, VIP, OTHER_TARGET);
                     assertThat(story.path().shadows().size()).isZero();
                 }),
-                Row.of("a forged SYN diverts no flow of a peer's", story -> {
+                Row.of("a forged SYN does not divert a replicated flow", story -> {
                             carriedByPeer(story, TCP);
                             Packet syn = story.syn(CLIENT, VIP);
                             story.client(syn)
@@ -187,7 +185,7 @@ final class PromotionRows {
                             assertThat(story.halfOpen(CLIENT, VIP, TCP)).isEmpty();
                         })
                         .counting(Reason.PROMOTED),
-                Row.of("a client that gives up what it has begun resets no flow of a peer's", story -> {
+                Row.of("a client that aborts a new handshake does not reset a replicated flow", story -> {
                     carriedByPeer(story, TCP);
                     Packet syn = story.syn(CLIENT, VIP);
                     story.client(syn).counting(OTHER_TARGET, Count.SYNS).sent(story.forwarded(syn, OTHER_TARGET));
@@ -195,30 +193,26 @@ final class PromotionRows {
                     story.client(reset).sent(story.forwarded(reset, OTHER_TARGET));
                     assertThat(story.path().shadows().size()).isEqualTo(1);
                 }),
-                Row.of(
-                                "a connection that was picked up by its hash goes to its target once a peer has named it",
-                                story -> {
-                                    story.weights(OTHER_TARGET);
-                                    Packet data = story.tcp(CLIENT, VIP, ACK);
-                                    story.client(data)
-                                            .noting(Reason.PICKED_UP)
-                                            .sent(story.forwarded(data, OTHER_TARGET));
-                                    story.carriedByPeer(TCP);
-                                    assertThat(story.halfOpen(CLIENT, VIP, TCP)).isEmpty();
-                                    assertThat(story.flow(CLIENT, VIP, TCP)).isPresent();
-                                    story.path().rereadCounters();
-                                    story.path().forgetSums(false);
-                                    story.asks(data);
-                                })
+                Row.of("a connection that was picked up by hash moves to the target that a peer reports", story -> {
+                            story.weights(OTHER_TARGET);
+                            Packet data = story.tcp(CLIENT, VIP, ACK);
+                            story.client(data).noting(Reason.PICKED_UP).sent(story.forwarded(data, OTHER_TARGET));
+                            story.carriedByPeer(TCP);
+                            assertThat(story.halfOpen(CLIENT, VIP, TCP)).isEmpty();
+                            assertThat(story.flow(CLIENT, VIP, TCP)).isPresent();
+                            story.path().rereadCounters();
+                            story.path().forgetSums(false);
+                            story.asks(data);
+                        })
                         .counting(Reason.PICKED_UP),
-                Row.of("datagrams that began here stay with their target when a peer names another", story -> {
+                Row.of("a local UDP flow keeps its target when a peer reports another", story -> {
                     story.weights(OTHER_TARGET);
                     Packet datagram = story.udp(CLIENT, VIP);
                     story.client(datagram).sent(story.forwarded(datagram, OTHER_TARGET));
                     story.carriedByPeer(UDP);
                     story.client(datagram).sent(story.forwarded(datagram, OTHER_TARGET));
                 }),
-                Row.of("a flow of this node's own goes before what a peer says of it", story -> {
+                Row.of("a local flow has priority over a peer's report of it", story -> {
                             story.handshake();
                             story.later(5);
                             story.answers(story.tcp(TARGET, CLIENT, RST));
@@ -230,24 +224,26 @@ final class PromotionRows {
 
     private static List<Row> refused() {
         return List.of(
-                Row.of("in a target's name, from where that is not, nobody takes over a flow of a peer's", story -> {
-                            carriedByPeer(story, TCP);
-                            Packet forged = story.tcp(TARGET, CLIENT, RST);
-                            story.leaves(
-                                    story.here(Side.CLIENTS, forged).noting(Reason.REPLY_UNPROVEN),
-                                    story.returned(forged));
-                            assertThat(story.path().shadows().size()).isEqualTo(1);
-                            assertThat(story.flow(CLIENT, VIP, TCP)).isEmpty();
-                        })
+                Row.of(
+                                "a packet with a target's address from the wrong interface does not promote a replicated flow",
+                                story -> {
+                                    carriedByPeer(story, TCP);
+                                    Packet forged = story.tcp(TARGET, CLIENT, RST);
+                                    story.leaves(
+                                            story.here(Side.CLIENTS, forged).noting(Reason.REPLY_UNPROVEN),
+                                            story.returned(forged));
+                                    assertThat(story.path().shadows().size()).isEqualTo(1);
+                                    assertThat(story.flow(CLIENT, VIP, TCP)).isEmpty();
+                                })
                         .everywhere()
                         .counting(Reason.REPLY_UNPROVEN),
-                Row.of("a target's SYN-ACK takes over no flow of a peer's", story -> {
+                Row.of("a target's SYN-ACK does not promote a replicated flow", story -> {
                             carriedByPeer(story, TCP);
                             story.answers(story.tcp(TARGET, CLIENT, SYN | ACK));
                             assertThat(story.path().shadows().size()).isEqualTo(1);
                         })
                         .everywhere(),
-                Row.of("without room in the table a flow that a peer carried is served all the same", story -> {
+                Row.of("a replicated flow is served even if the table is full", story -> {
                             carriedByPeer(story, TCP);
                             story.node(setup -> setup.withFull(0));
                             Packet data = story.tcp(CLIENT, VIP, ACK);
@@ -261,30 +257,32 @@ final class PromotionRows {
                         })
                         .everywhere()
                         .counting(Reason.TABLE_FULL),
-                Row.of("a segment whose target is not configured here is sent to no other, a datagram is", story -> {
-                            story.weights(OTHER_TARGET);
-                            for (int protocol : new int[] {TCP, UDP}) {
-                                FlowRecord stray = PeerFlows.flow(
-                                        story.family(),
-                                        CLIENT,
-                                        CLIENT.port(),
-                                        VIP,
-                                        ROUTER.address(story.family()),
-                                        8000,
-                                        protocol);
-                                assertThat(story.path()
-                                                .shadows()
-                                                .put(PeerFlows.PEER, List.of(stray))
-                                                .unknown())
-                                        .containsExactly(stray);
-                            }
-                            story.client(story.tcp(CLIENT, VIP, ACK)).dropped(Reason.NO_TARGET);
-                            Packet datagram = story.udp(CLIENT, VIP);
-                            story.client(datagram).sent(story.forwarded(datagram, OTHER_TARGET));
-                        })
+                Row.of(
+                                "if a replicated flow's target is not configured here, UDP gets another target and TCP does not",
+                                story -> {
+                                    story.weights(OTHER_TARGET);
+                                    for (int protocol : new int[] {TCP, UDP}) {
+                                        FlowRecord stray = PeerFlows.flow(
+                                                story.family(),
+                                                CLIENT,
+                                                CLIENT.port(),
+                                                VIP,
+                                                ROUTER.address(story.family()),
+                                                8000,
+                                                protocol);
+                                        assertThat(story.path()
+                                                        .shadows()
+                                                        .put(PeerFlows.PEER, List.of(stray))
+                                                        .unknown())
+                                                .containsExactly(stray);
+                                    }
+                                    story.client(story.tcp(CLIENT, VIP, ACK)).dropped(Reason.NO_TARGET);
+                                    Packet datagram = story.udp(CLIENT, VIP);
+                                    story.client(datagram).sent(story.forwarded(datagram, OTHER_TARGET));
+                                })
                         .counting(Reason.NO_TARGET),
                 Row.of(
-                                "a flow of a peer's is refused when its target answers the client's port for another VIP",
+                                "a replicated flow is refused if its target has the client's port through another VIP",
                                 story -> {
                                     otherVip(story);
                                     story.handshake();

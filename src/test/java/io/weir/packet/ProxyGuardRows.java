@@ -25,7 +25,10 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** A flow with a PROXY header passes no packet that could open another connection at a target that has lost its socket. */
+/**
+ * Rows that check that a flow with a PROXY header forwards no packet that could open a new connection at a target whose
+ * socket is gone.
+ */
 final class ProxyGuardRows {
 
     private ProxyGuardRows() {}

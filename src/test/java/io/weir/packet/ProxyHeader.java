@@ -18,12 +18,12 @@ final class ProxyHeader {
         return "PROXY TCP4 198.51.100.7 192.0.2.80 40000 443\r\n".getBytes(ISO_8859_1);
     }
 
-    /** Version 1 in so many bytes. */
+    /** A version 1 header of the given length. */
     static byte[] v1(int bytes) {
         return ("PROXY UNKNOWN " + "f".repeat(bytes - 16) + "\r\n").getBytes(ISO_8859_1);
     }
 
-    /** Version 2 for IPv4, with a TLV of so many bytes. */
+    /** A version 2 header for IPv4, with a TLV value of the given length. */
     static byte[] v2(int value) {
         return ByteBuffer.allocate(V2_FIXED_BYTES + 15 + value)
                 .put(V2_SIGNATURE.getBytes(ISO_8859_1))

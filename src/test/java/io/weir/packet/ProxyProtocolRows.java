@@ -83,13 +83,13 @@ final class ProxyProtocolRows {
             return request(PSH | ACK, FIRST - header.length, TIMESTAMP, header).withIdentification(0);
         }
 
-        /** The client's packet becomes the header. */
+        /** Expects that the client's packet is replaced with the PROXY header. */
         Headed sendsHeader(int flags, byte[] data) {
             story.client(request(flags, FIRST, TIMESTAMP, data)).sent(story.forwarded(segment()));
             return this;
         }
 
-        /** The client's first bytes leave behind a copy of the header. */
+        /** Expects that the client's first bytes are sent with the PROXY header in front. */
         Headed sendsHeaderWith(byte[] data) {
             byte[] both = ByteBuffer.allocate(header.length + data.length)
                     .put(header)
@@ -243,7 +243,7 @@ final class ProxyProtocolRows {
                                             NOTHING)));
                         })
                         .counting(Reason.HEADER_PENDING),
-                Row.of("no byte of a client takes the header's place", story -> {
+                Row.of("client data never replaces the header", story -> {
                             Headed headed = Headed.v2(story).begins();
                             Packet forged = headed.request(ACK, FIRST - headed.header().length, TIMESTAMP, DATA);
                             story.client(forged).dropped(Reason.HEADER_PENDING);
@@ -254,15 +254,17 @@ final class ProxyProtocolRows {
                             story.client(forged).dropped(Reason.HEADER_PENDING);
                         })
                         .counting(Reason.HEADER_PENDING),
-                Row.of("a SYN with another number begins anew, and the earlier SYN-ACK counts for nothing", story -> {
-                            Headed headed = Headed.v2(story).begins().isAccepted();
-                            headed.syn(7)
-                                    .sent(story.forwarded(
-                                            headed.request(SYN, 7 - headed.header().length, NOTHING, NOTHING)));
-                            headed.isAccepted();
-                            story.client(headed.request(ACK, FIRST - headed.header().length, TIMESTAMP, DATA))
-                                    .dropped(Reason.HEADER_PENDING);
-                        })
+                Row.of(
+                                "a SYN with another sequence number restarts the handshake, and the earlier SYN-ACK is ignored",
+                                story -> {
+                                    Headed headed = Headed.v2(story).begins().isAccepted();
+                                    headed.syn(7)
+                                            .sent(story.forwarded(
+                                                    headed.request(SYN, 7 - headed.header().length, NOTHING, NOTHING)));
+                                    headed.isAccepted();
+                                    story.client(headed.request(ACK, FIRST - headed.header().length, TIMESTAMP, DATA))
+                                            .dropped(Reason.HEADER_PENDING);
+                                })
                         .counting(Reason.HEADER_PENDING),
                 Row.of("the next connection of a port gets a header too, also if the first one had none", story -> {
                             story.handshake();

@@ -39,16 +39,18 @@ final class RangeRows {
 
     static List<Row> all() {
         return List.of(
-                Row.of("each port of a range leads to the same port of a target without one, and back", story -> {
-                            range(story, OPEN_TARGET);
-                            for (int port : new int[] {FIRST, 10007, LAST}) {
-                                handshake(story, port);
-                                Packet end = at(port, story.tcp(CLIENT, OTHER_VIP, ACK | FIN));
-                                story.client(end).sent(forwarded(story, end, port));
-                            }
-                        })
+                Row.of(
+                                "each port of a range maps to the same port of a target without a port, in both directions",
+                                story -> {
+                                    range(story, OPEN_TARGET);
+                                    for (int port : new int[] {FIRST, 10007, LAST}) {
+                                        handshake(story, port);
+                                        Packet end = at(port, story.tcp(CLIENT, OTHER_VIP, ACK | FIN));
+                                        story.client(end).sent(forwarded(story, end, port));
+                                    }
+                                })
                         .everywhere(),
-                Row.of("the ports beside a range are not its listener's", story -> {
+                Row.of("ports next to a range do not match its listener", story -> {
                             range(story, OPEN_TARGET);
                             story.client(at(FIRST - 1, story.syn(CLIENT, OTHER_VIP)))
                                     .passed(Reason.NOT_SERVICE);
@@ -88,7 +90,7 @@ final class RangeRows {
                                     answers(story, story.udp(OPEN_TARGET, CLIENT), FIRST);
                                 })
                         .everywhere(),
-                Row.of("of datagrams that one port sends to many some take a place for good", story -> {
+                Row.of("only 16 flows from one client port to the ports of a range are confirmed", story -> {
                             range(story, OPEN_TARGET);
                             for (int port = FIRST; port < FIRST + 20; port++) {
                                 Packet datagram = at(port, story.udp(CLIENT, OTHER_VIP));
@@ -106,7 +108,7 @@ final class RangeRows {
                         })
                         .in(Family.V4)
                         .counting(Reason.TABLE_FULL),
-                Row.of("two VIPs with the same range are told apart as those with one port are", story -> {
+                Row.of("two VIPs with the same range are distinguished", story -> {
                     range(story, OPEN_TARGET);
                     story.node(setup -> setup.with(range(story, VIP, Setup.PROXY, Setup.GROUP))
                             .sending(Setup.GROUP, OPEN_TARGET, OTHER_TARGET));
@@ -118,7 +120,7 @@ final class RangeRows {
                     story.weights(OPEN_TARGET);
                     story.client(other).sent(forwarded(story, other, FIRST + 1));
                 }),
-                Row.of("a listener on one port goes before a range that has the port", story -> {
+                Row.of("a listener on one port has priority over a range that contains the port", story -> {
                     range(story, OPEN_TARGET);
                     story.node(setup -> setup.with(new Setup.Listener(
                             Optional.of(OTHER_VIP.address(story.family())),
@@ -134,7 +136,7 @@ final class RangeRows {
                     Packet next = at(FIRST + 6, story.syn(CLIENT, OTHER_VIP));
                     story.client(next).counting(OPEN_TARGET, Count.SYNS).sent(forwarded(story, next, FIRST + 6));
                 }),
-                Row.of("a range of a VIP goes before a listener of the interface", story -> {
+                Row.of("a VIP's range has priority over an interface listener", story -> {
                     range(story, OPEN_TARGET);
                     story.node(setup -> setup.with(new Setup.Listener(
                             Optional.empty(),
@@ -177,7 +179,7 @@ final class RangeRows {
                                     Integer.MAX_VALUE);
                         })
                         .everywhere(),
-                Row.of("a flow that a peer carried goes on at the same port, whoever sends first", story -> {
+                Row.of("a replicated flow continues on the same port, whichever end sends first", story -> {
                             range(story, OPEN_TARGET);
                             carriedByPeer(story, FIRST + 3, TCP);
                             carriedByPeer(story, FIRST + 4, UDP);
@@ -263,7 +265,7 @@ final class RangeRows {
         return packet.toward(OPEN_TARGET.address(story.family()), port).routed(OPEN_TARGET.side(), OPEN_TARGET);
     }
 
-    /** OPEN_TARGET answers from this port, and the client hears it from the same port of the VIP. */
+    /** OPEN_TARGET replies from this port, and the client receives the reply from the same port of the VIP. */
     private static void answers(Story story, Packet packet, int port) {
         Packet answer = packet.outOf(OPEN_TARGET.address(story.family()), port);
         Packet translated = answer.outOf(OTHER_VIP.address(story.family()), port);

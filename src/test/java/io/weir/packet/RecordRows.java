@@ -59,7 +59,7 @@ final class RecordRows {
                                             story.key(TARGET, CLIENT, UDP),
                                             new Tables.Totals(1100, 1100L * large.network().length)));
                 }),
-                Row.of("a connection that never comes about leaves no totals", story -> {
+                Row.of("a connection that is never established leaves no totals", story -> {
                     story.node(Setup::withTotals);
                     for (int port = 5000; port < 5010; port++) {
                         Packet syn = story.syn(CLIENT, VIP).outOf(CLIENT.address(story.family()), port);
@@ -84,7 +84,7 @@ final class RecordRows {
                             .containsOnly(
                                     Map.entry(story.key(CLIENT, VIP, TCP), new Tables.Totals(1, ack.network().length)));
                 }),
-                Row.of("without memory for totals the packet goes on all the same", story -> {
+                Row.of("a packet is forwarded even without memory for totals", story -> {
                             story.node(Setup::withTotals);
                             story.handshake();
                             story.answers(story.tcp(TARGET, CLIENT, ACK));
@@ -101,7 +101,7 @@ final class RecordRows {
                         .at(Hook.EGRESS)
                         .counting(Reason.NO_MEMORY)
                         .cramped(),
-                Row.of("the same where packets come in", story -> {
+                Row.of("a packet is forwarded at ingress even without memory for totals", story -> {
                             story.node(Setup::withTotals);
                             story.handshake();
                             story.answers(story.tcp(TARGET, CLIENT, ACK));
@@ -116,7 +116,7 @@ final class RecordRows {
                         })
                         .counting(Reason.NO_MEMORY)
                         .cramped(),
-                Row.of("a flow that begins and one that ends are told with their addresses and totals", story -> {
+                Row.of("the start and the end of a flow are reported with its addresses and totals", story -> {
                     story.node(setup -> setup.withEvents().withTotals());
                     try (RingBuffer ring = new RingBuffer(story.path().objects().map(MapShape.EVENTS))) {
                         ring.consume(old -> {}, Integer.MAX_VALUE);
@@ -136,7 +136,7 @@ final class RecordRows {
                                         "2" + flow + " flags 20 packets 1/1 bytes " + bytes + "/" + bytes);
                     }
                 }),
-                Row.of("the time of a handshake is told, unless its SYN was sent again", story -> {
+                Row.of("the time of a handshake is reported, unless its SYN was retransmitted", story -> {
                     story.node(Setup::withEvents);
                     try (RingBuffer ring = new RingBuffer(story.path().objects().map(MapShape.EVENTS))) {
                         ring.consume(old -> {}, Integer.MAX_VALUE);

@@ -29,7 +29,7 @@ final class RefusalRows {
 
     static List<Row> all() {
         return List.of(
-                Row.of("what is not IP passes", story -> {
+                Row.of("a frame that is not IP passes", story -> {
                             byte[] arp = story.syn(CLIENT, VIP).frame();
                             arp[12] = 0x08;
                             arp[13] = 0x06;
@@ -54,7 +54,7 @@ final class RefusalRows {
                             story.asks(story.tcp(CLIENT, VIP, ACK));
                         })
                         .counting(Reason.OTHER_STATION),
-                Row.of("what is for no listener and of no flow passes", story -> {
+                Row.of("a packet without a listener or a flow passes", story -> {
                             story.here(Side.CLIENTS, story.syn(CLIENT, OTHER_VIP))
                                     .passed(Reason.NOT_SERVICE);
                             story.here(Side.CLIENTS, story.udp(TARGET, CLIENT)).passed(Reason.NOT_SERVICE);
@@ -65,7 +65,7 @@ final class RefusalRows {
                         })
                         .everywhere()
                         .counting(Reason.NOT_SERVICE),
-                Row.of("where all listeners have addresses, others pass", story -> {
+                Row.of("packets to other addresses pass if all listeners have addresses", story -> {
                             for (int i = 0; i < 2; i++) {
                                 story.node(setup -> setup.withListeners(
                                         List.of(Setup.vip(VIP, story.family(), Setup.PROXY, Setup.GROUP))));
@@ -78,7 +78,7 @@ final class RefusalRows {
                             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
                         })
                         .counting(Reason.NOT_SERVICE),
-                Row.of("at egress what clients send is not ours", story -> {
+                Row.of("at egress, client packets are not translated", story -> {
                             story.here(Side.CLIENTS, story.syn(CLIENT, VIP)).passed(Reason.NOT_SERVICE);
                             story.handshake();
                             story.here(Side.CLIENTS, story.tcp(CLIENT, VIP, ACK))
@@ -86,7 +86,7 @@ final class RefusalRows {
                         })
                         .at(Hook.EGRESS)
                         .counting(Reason.NOT_SERVICE),
-                Row.of("a listener of an interface takes nothing that is for all or many", story -> {
+                Row.of("an interface listener ignores broadcast and multicast packets", story -> {
                             Packet one = story.udp(CLIENT, ANYWHERE);
                             Mac all = new Mac(0xffff_ffff_ffffL);
                             story.client(one.with(all, CLIENT.mac())).passed(Reason.NOT_UNICAST);
@@ -119,7 +119,7 @@ final class RefusalRows {
                         })
                         .counting(Reason.NOT_SERVICE),
                 Row.of(
-                                "a tagged packet is not of the listener of the interface under the tag",
+                                "a tagged packet does not match the listener of the underlying interface",
                                 story -> story.client(
                                                 story.syn(CLIENT, ANYWHERE).tagged(7))
                                         .passed(Reason.NOT_SERVICE))
@@ -160,7 +160,7 @@ final class RefusalRows {
                         })
                         .everywhere()
                         .counting(Reason.TRUNCATED),
-                Row.of("headers whose lengths lie pass", story -> {
+                Row.of("headers with invalid lengths pass", story -> {
                             Packet syn = story.syn(CLIENT, VIP);
                             int network = 14;
                             int transport = network + (story.v4() ? 20 : 40);
@@ -176,7 +176,7 @@ final class RefusalRows {
                         })
                         .everywhere()
                         .counting(Reason.TRUNCATED),
-                Row.of("a transport header behind the end of the IP packet is none", story -> {
+                Row.of("a transport header after the end of the IP packet is ignored", story -> {
                             Packet syn = story.syn(CLIENT, VIP);
                             int length = story.v4() ? 14 + 3 : 14 + 5;
                             truncated(story, patched(syn, length, story.v4() ? 39 : 19));
@@ -197,13 +197,17 @@ final class RefusalRows {
                         .in(Family.V6)
                         .at(Hook.XDP)
                         .counting(Reason.EXTENSION_HEADER),
-                Row.of("the same at TC, where less of a packet can be looked at", story -> {
-                            Packet syn = story.syn(CLIENT, VIP);
-                            extended(story, syn.withExtensions(new Extension(Packet.AUTHENTICATION, new byte[22])));
-                            extended(
-                                    story,
-                                    syn.withExtensions(new Extension(Packet.ROUTING, new byte[] {4, 1, 0, 0, 0, 0})));
-                        })
+                Row.of(
+                                "extension headers that must not be translated pass at TC, which reads less of a packet",
+                                story -> {
+                                    Packet syn = story.syn(CLIENT, VIP);
+                                    extended(
+                                            story,
+                                            syn.withExtensions(new Extension(Packet.AUTHENTICATION, new byte[22])));
+                                    extended(story, syn.withExtensions(new Extension(Packet.ROUTING, new byte[] {
+                                        4, 1, 0, 0, 0, 0
+                                    })));
+                                })
                         .in(Family.V6)
                         .at(Hook.INGRESS, Hook.EGRESS)
                         .counting(Reason.EXTENSION_HEADER),

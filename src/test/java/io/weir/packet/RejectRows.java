@@ -23,7 +23,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/** Rows about clients that are told that no target can take them. */
+/** Rows about rejecting clients when no target is available. */
 final class RejectRows {
 
     private static final int ICMP_ERRORS_AT_ONCE = 1000;
@@ -42,7 +42,7 @@ final class RejectRows {
                             story.client(any).rejected(reset(any, RST | ACK, 0, CLIENT_ISN + 1 + 3));
                         })
                         .counting(Reason.REJECTED),
-                Row.of("other segments of no connection are answered as RFC 9293 wants", story -> {
+                Row.of("other segments without a connection are answered as RFC 9293 requires", story -> {
                             nobody(story);
                             Packet data = story.tcp(CLIENT, VIP, ACK);
                             story.client(data).rejected(reset(data, RST, TARGET_ISN + 1, 0));
@@ -74,7 +74,8 @@ final class RejectRows {
                         .counting(Reason.REJECTED),
                 Row.of("the answer to a tagged packet has its tags", story -> {
                             nobody(story);
-                            // The kernel keeps the outermost tag beside the packet, where this test cannot see it.
+                            // The kernel stores the outermost VLAN tag in the packet's metadata, which this test cannot
+                            // see.
                             Packet syn = story.syn(CLIENT, VIP);
                             story.client(syn.tagged(7)).rejected(reset(syn, RST | ACK, 0, CLIENT_ISN + 1 + 3));
                             story.client(syn.tagged(7, 8))
@@ -91,7 +92,7 @@ final class RejectRows {
                         })
                         .at(Hook.INGRESS)
                         .counting(Reason.REJECTED),
-                Row.of("clients whose family has no target are told, too", story -> {
+                Row.of("clients whose family has no target are rejected too", story -> {
                             Family other = story.v4() ? Family.V6 : Family.V4;
                             nobody(story);
                             story.node(setup -> setup.sending(Setup.GROUP, other, TARGET));
@@ -99,7 +100,7 @@ final class RejectRows {
                             story.client(syn).rejected(reset(syn, RST | ACK, 0, CLIENT_ISN + 1 + 3));
                         })
                         .counting(Reason.REJECTED),
-                Row.of("a listener on a range tells the clients of all its ports", story -> {
+                Row.of("a listener on a range rejects clients on all its ports", story -> {
                             nobody(story);
                             story.node(setup -> setup.withListeners(setup.listeners().stream()
                                     .map(listener -> listener.upTo(listener.port() + 10))
@@ -118,7 +119,7 @@ final class RejectRows {
                             story.answers(story.tcp(TARGET, CLIENT, ACK));
                         })
                         .counting(Reason.REJECTED),
-                Row.of("nothing is answered that could be an answer, or is for or from many", story -> {
+                Row.of("replies, broadcasts and multicasts are never answered", story -> {
                             nobody(story);
                             story.client(story.tcp(CLIENT, VIP, RST)).dropped(Reason.NO_TARGET);
                             story.client(story.tcp(CLIENT, VIP, RST | ACK)).dropped(Reason.NO_TARGET);
@@ -150,7 +151,7 @@ final class RejectRows {
                 }));
     }
 
-    /** No target takes new connections, and clients are to be told. */
+    /** Makes all targets unavailable and enables rejection. */
     static void nobody(Story story) {
         story.path().forgetSums(true);
         story.node(setup -> setup.withListeners(setup.listeners().stream()
@@ -165,7 +166,7 @@ final class RejectRows {
                 : packet.withExtensions(ForwardRows.padding(Packet.DESTINATION));
     }
 
-    /** From the address the packet was for, back to where it came from. */
+    /** Builds a reply to a packet, with source and destination swapped. */
     static Packet answer(Packet asked, Transport transport) {
         return new Packet(
                 asked.from(),
@@ -207,7 +208,7 @@ final class RejectRows {
         Transport error = new Transport.Icmp(
                 asked.family(), type, code, rest, Arrays.copyOf(quoted, Math.min(quoted.length, most)));
         byte[] frame = answer(asked, error).frame();
-        if (v4) { // with the precedence of network control
+        if (v4) { // with the IP precedence "network control"
             frame[15] = (byte) 0xc0;
             frame[24] = 0;
             frame[25] = 0;

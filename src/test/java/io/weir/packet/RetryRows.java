@@ -106,7 +106,7 @@ final class RetryRows {
                 .with(new Tcp(CLIENT.port(), VIP.port(), SYN, Story.CLIENT_ISN, 0, OPTIONS, new byte[0]));
     }
 
-    /** The SYN goes to TARGET, which then gets OTHER_TARGET beside it. */
+    /** Sends a SYN to TARGET, then adds OTHER_TARGET to the group. */
     private static void begins(Story story, int retries) {
         story.path().forgetSums(true);
         PoolRows.pool(story, Pooling.NONE.withRetries(retries), TARGET);

@@ -43,9 +43,9 @@ public enum Role {
     LINK_TARGET("10.0.1.7", "fe80::7", 8000, Side.NARROW),
     /** A target with a link-local IPv6 address on the clients' interface. */
     NEAR_LINK_TARGET("192.0.2.78", "fe80::78", 8000, Side.CLIENTS),
-    /** Between the load balancer and its targets; sends ICMP errors. */
+    /** A router between the load balancer and its targets. It sends ICMP errors. */
     SERVER_ROUTER("10.0.0.250", "2001:db8:1::fa", 0, Side.SERVERS),
-    /** A target without a port of its own: it is asked on the one that the client asked for. */
+    /** A target without a configured port. It is reached on the port that the client used. */
     OPEN_TARGET("10.0.0.4", "2001:db8:1::4", 0, Side.SERVERS);
 
     private final IpAddress v4;
@@ -68,7 +68,7 @@ public enum Role {
         return port;
     }
 
-    /** The interface through which the load balancer reaches it. */
+    /** The interface through which the load balancer reaches this role. */
     public Side side() {
         return side;
     }

@@ -7,12 +7,12 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * A test of the data path: a sentence, and the packets that prove it.
+ * A table-driven test of the data path: a description, and the packets that prove it.
  *
  * @param sentence what the row proves
- * @param families for which it runs
- * @param hooks at which it runs; for {@link Hook#EGRESS}, the clients' packets arrive at ingress
- * @param reasons that the data path must count at this hook, and no others
+ * @param families the address families to run it for
+ * @param hooks the hooks to run it at; for {@link Hook#EGRESS}, the clients' packets arrive at ingress
+ * @param reasons exactly the reasons that the data path must count at this hook
  * @param room the capacity of the flow tables
  * @param story the packets and their expected results
  */

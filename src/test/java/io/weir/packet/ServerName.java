@@ -7,12 +7,15 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
-/** Finds a server name the plain way, unlike the data path: first joins the records, then walks the message. */
+/**
+ * A simple reference parser for the server name. Unlike the data path, it first joins the TLS records and then parses
+ * the message.
+ */
 final class ServerName {
 
     private ServerName() {}
 
-    /** @param stream a client's first bytes, which need not go on behind the name */
+    /** @param stream a client's first bytes, which may end right after the name */
     static Optional<String> in(byte[] stream) {
         ByteBuffer hello = ByteBuffer.wrap(handshake(stream));
         try {

@@ -17,18 +17,20 @@ import java.util.Set;
 /**
  * The configuration that the node would write into the data path's maps.
  *
- * @param slots the target table of each group and family, with targets as {@link #index} numbers them; absent if there are none
- * @param seed of the hash that chooses a target
+ * @param slots the target table of each group and family, with targets numbered by {@link #index}; absent without
+ *     targets
+ * @param seed the seed of the hash that chooses a target
  * @param events whether flows are reported to user space
- * @param totals whether packets and bytes of each flow are kept
- * @param buckets the number of buckets of the flow table that are used
- * @param highWatermark the number of confirmed flows from which on UDP flows are not confirmed, and the RST of a client is believed
- * @param full the number of confirmed flows from which on no more are
- * @param limits for new connections
- * @param withheld targets that take no new connections, and whether they keep the datagrams of clients they have served; all others
- *     take some, also those without a slot of their own here
- * @param guards what clients are kept from
- * @param names routes by server name
+ * @param totals whether packets and bytes are counted per flow
+ * @param buckets the number of flow table buckets in use
+ * @param highWatermark the number of confirmed flows at which UDP flows are no longer confirmed and client RSTs are
+ *     trusted
+ * @param full the maximum number of confirmed flows
+ * @param limits the rate limits for new connections
+ * @param withheld the targets that accept no new connections, and whether each keeps its existing UDP flows; all other
+ *     targets accept connections, even without a slot
+ * @param guards the protections against clients that bypass listeners
+ * @param names the SNI routes
  */
 public record Setup(
         List<Listener> listeners,
@@ -45,12 +47,14 @@ public record Setup(
         Settings.Guards guards,
         List<SniRoute> names) {
 
-    /** Jiffies in a second. So many that the run time of a test does not matter; tests age flows themselves. */
+    /**
+     * Jiffies per second. The value is so high that a test's real run time is negligible; tests age flows explicitly.
+     */
     public static final int HZ = 1_000_000;
 
     public static final int ESTABLISHED_SECONDS = 300;
     public static final int UDP_SECONDS = 60;
-    /** For how long idle flows are remembered while there is room. */
+    /** How long idle flows are remembered while the table has room. */
     public static final int TCP_MEMORY_SECONDS = 900;
 
     public static final int UDP_MEMORY_SECONDS = 120;
@@ -65,11 +69,13 @@ public record Setup(
     public static final String OTHER_PROXY_NAME = "other";
 
     /**
-     * @param port the port, or the first of a range
-     * @param lastPort the same, or the last of a range
-     * @param address the VIP; without it, the listener accepts any address on its side
-     * @param pickUp whether it accepts connections whose handshake it has not seen
-     * @param rejects whether clients are told when no target can take them
+     * A listener.
+     *
+     * @param port the port, or the first port of a range
+     * @param lastPort the last port of the range; equals {@code port} for a single port
+     * @param address the VIP; without one, the listener accepts any address on its side
+     * @param pickUp whether the listener accepts connections whose handshake it has not seen
+     * @param rejects whether clients are rejected when no target is available
      */
     public record Listener(
             Optional<IpAddress> address,
@@ -99,7 +105,7 @@ public record Setup(
             return new Listener(address, side, port, lastPort, protocols, proxy, group, persistent, pickUp, true);
         }
 
-        /** The same for this port and all that follow up to the last one. */
+        /** This listener, extended to a port range that ends at {@code last}. */
         public Listener upTo(int last) {
             return new Listener(address, side, port, last, protocols, proxy, group, persistent, pickUp, rejects);
         }
@@ -337,7 +343,7 @@ public record Setup(
                 names);
     }
 
-    /** @param keepsDatagrams of clients they have served */
+    /** @param keepsDatagrams whether the targets keep their existing UDP flows */
     public Setup withholding(boolean keepsDatagrams, Role... targets) {
         Map<Integer, Boolean> out = new HashMap<>();
         for (Role target : targets) {
@@ -382,7 +388,7 @@ public record Setup(
                 names);
     }
 
-    /** The targets of a family that take new connections of a group, or those that only keep their datagrams. */
+    /** The targets of a group and family that accept new connections, or else those that only keep their UDP flows. */
     public List<Integer> members(Slice slice, boolean taking) {
         return Arrays.stream(Role.values())
                 .filter(Role::isTarget)

@@ -89,8 +89,8 @@ class ShadowRaceTest {
     }
 
     /**
-     * Adds new connections of peers. Each is younger than the one that this node carries, which is therefore given up if its
-     * target differs.
+     * Adds replicated connections. Each is newer than the local connection of its port, and so replaces it if the
+     * targets differ.
      */
     private static void tell(ShadowTable shadows, Family family, Random random) {
         for (int round = 0; round < ROUNDS; round++) {

@@ -37,7 +37,9 @@ import java.util.function.BiConsumer;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The node's operations on flows of peers. {@link PromotionRows} has the packets of such flows. */
+/**
+ * Tests the node's operations on flows replicated from peers. {@link PromotionRows} tests the packets of such flows.
+ */
 @KernelTest
 class ShadowsTest extends SurroundedTest {
 

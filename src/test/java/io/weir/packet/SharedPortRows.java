@@ -26,7 +26,7 @@ final class SharedPortRows {
     static List<Row> all() {
         return List.of(
                 Row.of(
-                                "a SYN sent again goes to another target when its own answers the port for another VIP",
+                                "a retransmitted SYN goes to another target if its target has the port through another VIP",
                                 story -> {
                                     story.handshake();
                                     Packet syn = begun(story);
@@ -52,7 +52,7 @@ final class SharedPortRows {
                     story.node(setup -> setup.sending(Setup.OTHER_GROUP, OTHER_TARGET));
                     story.client(syn).counting(OTHER_TARGET, Count.SYNS).sent(story.forwarded(syn, OTHER_TARGET));
                 }),
-                Row.of("targets that answer the port already are passed over", story -> {
+                Row.of("targets that already have the client's port are skipped", story -> {
                     story.handshake();
                     Packet syn = begun(story);
                     story.node(setup -> setup.sending(Setup.OTHER_GROUP, OTHER_TARGET));
@@ -69,7 +69,7 @@ final class SharedPortRows {
                     story.weights(TARGET, OTHER_TARGET, TARGET, OTHER_TARGET, THIRD_TARGET);
                     story.client(third).counting(THIRD_TARGET, Count.SYNS).sent(story.forwarded(third, THIRD_TARGET));
                 }),
-                Row.of("a SYN sent again is dropped when every target answers the port for another VIP", story -> {
+                Row.of("a retransmitted SYN is dropped if every target has the port through another VIP", story -> {
                             story.handshake();
                             Packet syn = begun(story);
                             story.client(syn).dropped(Reason.REPLY_TAKEN);
@@ -81,7 +81,7 @@ final class SharedPortRows {
                         })
                         .counting(Reason.REPLY_TAKEN),
                 Row.of(
-                                "a second datagram goes to another target when its own answers the port for another VIP",
+                                "a second datagram goes to another target if its target has the port through another VIP",
                                 story -> {
                                     otherVip(story);
                                     story.exchange();
@@ -102,7 +102,7 @@ final class SharedPortRows {
                                     story.answers(story.udp(TARGET, CLIENT));
                                 })
                         .everywhere(),
-                Row.of("one port of a client is not answered for two VIPs by one target", story -> {
+                Row.of("one target never serves one client port for two VIPs", story -> {
                             otherVip(story);
                             story.exchange();
                             Packet other = story.udp(CLIENT, OTHER_VIP);
@@ -113,7 +113,7 @@ final class SharedPortRows {
                             story.answers(story.udp(TARGET, CLIENT));
                         })
                         .counting(Reason.REPLY_TAKEN),
-                Row.of("a handshake is refused when the connection that stood in its way turns out to live", story -> {
+                Row.of("a handshake is refused if the conflicting connection turns out to be alive", story -> {
                             story.handshake();
                             story.later(2);
                             story.answers(story.tcp(TARGET, CLIENT, RST));
@@ -127,7 +127,7 @@ final class SharedPortRows {
                         })
                         .counting(Reason.REPLY_TAKEN),
                 Row.of(
-                                "no forged packet turns the replies of a connection that found no room to another VIP",
+                                "a forged packet cannot redirect the replies of a connection that found the table full to another VIP",
                                 story -> {
                                     otherVip(story);
                                     story.node(setup -> setup.withFull(0).withBuckets(1));
@@ -141,7 +141,8 @@ final class SharedPortRows {
                                             .sent(story.forwarded(ack));
                                     Packet reset = story.tcp(OTHER_CLIENT, VIP, RST);
                                     story.client(reset)
-                                            .sent(story.forwarded(reset)); // leaves a place before the connection's
+                                            // frees a slot in front of the connection's slot
+                                            .sent(story.forwarded(reset));
                                     story.client(story.tcp(CLIENT, OTHER_VIP, ACK))
                                             .dropped(Reason.REPLY_TAKEN);
                                     story.client(story.syn(CLIENT, OTHER_VIP)).dropped(Reason.REPLY_TAKEN);
@@ -150,7 +151,7 @@ final class SharedPortRows {
                                 })
                         .counting(Reason.TABLE_FULL, Reason.REPLY_TAKEN),
                 Row.of(
-                                "a client's first SYN goes elsewhere when somebody has begun from its port at its target",
+                                "a client's first SYN goes elsewhere if a handshake from its port is pending at its target",
                                 story -> {
                                     otherVip(story);
                                     Packet forged = story.syn(CLIENT, OTHER_VIP);
@@ -162,19 +163,21 @@ final class SharedPortRows {
                                     story.target(data).sent(story.returned(data));
                                 })
                         .counting(Reason.REPLY_TAKEN),
-                Row.of("so does its first datagram", story -> {
-                            otherVip(story);
-                            Packet forged = story.udp(CLIENT, OTHER_VIP);
-                            story.asks(forged);
-                            Packet question = story.udp(CLIENT, VIP);
-                            story.client(question).dropped(Reason.REPLY_TAKEN);
-                            story.weights(TARGET, OTHER_TARGET);
-                            story.client(question).sent(story.forwarded(question, OTHER_TARGET));
-                            Packet answer = story.udp(OTHER_TARGET, CLIENT);
-                            story.target(answer).sent(story.returned(answer));
-                            Packet other = story.udp(TARGET, CLIENT);
-                            story.target(other).sent(story.returned(other, OTHER_VIP, CLIENT));
-                        })
+                Row.of(
+                                "a client's first datagram goes elsewhere if a flow from its port is pending at its target",
+                                story -> {
+                                    otherVip(story);
+                                    Packet forged = story.udp(CLIENT, OTHER_VIP);
+                                    story.asks(forged);
+                                    Packet question = story.udp(CLIENT, VIP);
+                                    story.client(question).dropped(Reason.REPLY_TAKEN);
+                                    story.weights(TARGET, OTHER_TARGET);
+                                    story.client(question).sent(story.forwarded(question, OTHER_TARGET));
+                                    Packet answer = story.udp(OTHER_TARGET, CLIENT);
+                                    story.target(answer).sent(story.returned(answer));
+                                    Packet other = story.udp(TARGET, CLIENT);
+                                    story.target(other).sent(story.returned(other, OTHER_VIP, CLIENT));
+                                })
                         .counting(Reason.REPLY_TAKEN));
     }
 

@@ -29,8 +29,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Random histories of many connections that compete for few source ports, beside a model that says for each packet where it may go.
- * The data path draws the ports, so the model takes them from the SYNs and judges whether they were free to give.
+ * Random sequences of many connections that compete for few source ports, checked against a model. The data path picks
+ * ports at random, so the model reads them from the SYNs and checks that they were available.
  */
 @KernelTest
 class SourcePortModelTest {
@@ -71,7 +71,8 @@ class SourcePortModelTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_reply_reaches_only_the_client_that_owns_its_source_port_and_open_connections_keep_their_ports(Family family) {
+    void a_reply_reaches_only_the_client_that_owns_its_source_port_and_open_connections_keep_their_ports(
+            Family family) {
         try (Surroundings surroundings = new Surroundings()) {
             surroundings.inside(() -> {
                 try (DataPath path = new DataPath(surroundings, STEPS)) {
@@ -104,7 +105,7 @@ class SourcePortModelTest {
 
         void step(int number) {
             where = "replay with --seed " + seed + ", step " + number;
-            // Ports move on, because no expiry frees the records that a client's port leaves in its bucket.
+            // Use new client ports over time, because expiry does not run and old records would fill the bucket.
             Client client =
                     new Client(CLIENTS.get(random.nextInt(CLIENTS.size())), 1 + number / 100 + random.nextInt(3));
             Connection holding = holders.get(Modes.FIRST_PORT + random.nextInt(2 * PORTS));
@@ -237,7 +238,7 @@ class SourcePortModelTest {
             }
         }
 
-        /** A peer's connection takes the port from all but an established one. */
+        /** Reports a peer's connection, which takes the source port unless an established connection has it. */
         void report(Client client, int port) {
             boolean isTaken = holders.containsKey(port) && holders.get(port).stage == Stage.ESTABLISHED;
             assertThat(path.shadows()

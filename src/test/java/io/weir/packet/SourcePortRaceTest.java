@@ -67,7 +67,7 @@ class SourcePortRaceTest {
         return established;
     }
 
-    /** Sends a SYN, and again after a challenge. Returns it as the target gets it. */
+    /** Sends a SYN, and repeats it after a challenge. Returns the SYN as the target receives it. */
     private static Optional<byte[]> open(Translated connection) {
         Optional<byte[]> sent = pass(connection, Side.CLIENTS, connection.syn());
         if (sent.filter(frame -> Tcp.in(frame).flags() == ACK).isEmpty()) {

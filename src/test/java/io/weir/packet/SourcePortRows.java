@@ -26,7 +26,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Which source port a new connection gets, and which flow gives it up. */
+/** Rows about the source port that a new connection gets, and the flow that loses it. */
 final class SourcePortRows {
 
     /** An MSS, a NOP that puts the rest at an odd offset, a timestamp, and a NOP. */
@@ -69,7 +69,7 @@ final class SourcePortRows {
                     assertThat(story.halfOpen(CLIENT, VIP, TCP)).isEmpty();
                 }),
                 Row.of(
-                                "a young one gives it only to a client that has proven its address, which a guess does not",
+                                "a young half-open flow gives its port only to a client that has answered a challenge",
                                 story -> {
                                     Translated forged = withPorts(story, 1);
                                     forged.begins();
@@ -133,7 +133,7 @@ final class SourcePortRows {
                             }
                             real.completes();
                         }),
-                Row.of("a connection that its client has reset gives way, but not at once", story -> {
+                Row.of("a connection that its client has reset gives up its port after a delay", story -> {
                             Translated reset = withPorts(story, 1).connects();
                             reset.asks(reset.request(RST));
                             Translated next = reset.of(OTHER_CLIENT);

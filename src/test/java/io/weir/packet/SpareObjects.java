@@ -32,7 +32,7 @@ final class SpareObjects {
     }
 
     static synchronized void keep(BpfObjects objects, int connections) {
-        // Writing the timer's element cancels the timer, which would go on filling the other maps.
+        // Writing the timer's element cancels the timer, which would otherwise keep writing to the other maps.
         empty(objects.map(MapShape.EXPIRY));
         objects.maps().values().forEach(SpareObjects::empty);
         if (spare != null) {
@@ -49,7 +49,7 @@ final class SpareObjects {
                 ring.consume(_ -> {}, Integer.MAX_VALUE);
             }
         } else if ((map.info().flags() & MapInfo.MMAPABLE) != 0
-                && !map.name().equals(MapShape.FLOWS)) { // its locks forbid that
+                && !map.name().equals(MapShape.FLOWS)) { // the flow table has locks and cannot be mapped
             try (MappedArray memory = map.map()) {
                 memory.values(entries).fill((byte) 0);
             }
@@ -62,7 +62,8 @@ final class SpareObjects {
                         arena.allocate((long) entries * map.valueSize(), 8),
                         entries);
             }
-        } else if (entries == 1) { // it holds a program or another map, and has its one key even when it is empty
+            // this map holds a program or another map, and its only key exists even when it is empty
+        } else if (entries == 1) {
             try (Arena arena = Arena.ofConfined()) {
                 map.delete(Installation.number(0, arena));
             }

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** What is translated between the two ends of a spliced flow, wherever its record stands. */
+/** Rows about the translation between the two ends of a spliced flow, in each state of its record. */
 final class SpliceRows {
 
     private SpliceRows() {}
@@ -27,7 +27,7 @@ final class SpliceRows {
     static List<Row> all() {
         return Stream.of(
                         Tenants.everywhere(
-                                "each end reads the other's windows right, whatever their SYNs offer",
+                                "windows are converted correctly for any combination of window scales",
                                 (story, caller) -> {
                                     for (int scale : new int[] {SynOptions.ABSENT, 0, 7, 15}) {
                                         for (int ofTarget : new int[] {SynOptions.ABSENT, 0, 8, 14}) {
@@ -62,11 +62,12 @@ final class SpliceRows {
                                         caller.isSettled();
                                     }
                                 }),
-                        Tenants.everywhere("a target may choose the very number of the cookie", (story, caller) -> {
-                            caller.calls();
-                            caller.targetIsn = caller.cookie;
-                            caller.isAnswered();
-                        }),
+                        Tenants.everywhere(
+                                "a target may choose the cookie's value as its sequence number", (story, caller) -> {
+                                    caller.calls();
+                                    caller.targetIsn = caller.cookie;
+                                    caller.isAnswered();
+                                }),
                         Tenants.everywhere(
                                 "a client's SACK blocks are translated wherever they stand, a target's are not",
                                 SpliceRows::sacks),
@@ -88,7 +89,8 @@ final class SpliceRows {
                                     }
                                 }),
                         Tenants.everywhere(
-                                "of a spliced segment in fragments only the first has numbers", (story, caller) -> {
+                                "only the first fragment of a spliced segment has its sequence numbers translated",
+                                (story, caller) -> {
                                     caller.connects();
                                     List<Packet> asked = story.forwarded(caller.forTarget(caller.request()))
                                             .pieces(32);
@@ -104,7 +106,7 @@ final class SpliceRows {
                                                 heard.get(i));
                                     }
                                 }),
-                        Tenants.everywhere("a flow stays spliced behind both FINs", (story, caller) -> {
+                        Tenants.everywhere("a flow stays spliced after both FINs", (story, caller) -> {
                             caller.connects();
                             ContestRows.closes(caller);
                             caller.receives(caller.synAck()); // a late copy, which opens nothing
@@ -113,7 +115,7 @@ final class SpliceRows {
                             caller.talks();
                         }),
                         Tenants.everywhere(
-                                "in a full table a spliced flow is a guest until there is room",
+                                "in a full table a spliced flow stays unconfirmed until there is room",
                                 (story, caller) -> {
                                     becomesGuest(story, caller);
                                     story.path().hellos().clear();
@@ -128,7 +130,7 @@ final class SpliceRows {
                                 Reason.TABLE_FULL),
                         List.of(
                                 Tenants.row(
-                                                "a peer's spliced flow goes on here with its client's packet",
+                                                "a replicated spliced flow continues with a client's packet",
                                                 (story, caller) -> {
                                                     isCarriedByPeer(story, caller);
                                                     caller.asks(
@@ -139,7 +141,7 @@ final class SpliceRows {
                                                 })
                                         .counting(Reason.PROMOTED),
                                 Tenants.row(
-                                                "or with its target's, also where there is no SNI route",
+                                                "a replicated spliced flow continues with a target's packet, even without an SNI route",
                                                 (story, caller) -> {
                                                     story.node(Setup::withNames);
                                                     isCarriedByPeer(story, caller);
@@ -210,7 +212,7 @@ final class SpliceRows {
                         new byte[0])));
     }
 
-    /** Options with so many blocks behind so many NOPs. */
+    /** TCP options with {@code at} NOPs followed by the given number of SACK blocks. */
     private static byte[] sack(int at, int blocks, int isn) {
         byte[] options = new byte[Math.ceilDiv(at + 2 + 8 * blocks, 4) * 4];
         Arrays.fill(options, (byte) 1);

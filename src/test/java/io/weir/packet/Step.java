@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Checks the result of one packet. The expected counters are named first, then what happens to the packet. */
+/** Checks the result of one packet. Declare the expected counters first, then the expected verdict. */
 public final class Step {
 
     private final Family family;
@@ -52,7 +52,7 @@ public final class Step {
         return this;
     }
 
-    /** The targets that are named from now on are those of this family. */
+    /** Later expectations refer to the targets of this address family. */
     Step withTargetsOf(Family other) {
         targetFamily = Optional.of(other);
         return this;
@@ -115,7 +115,7 @@ public final class Step {
         return outcome.frame();
     }
 
-    /** The packet was sent to wait, unchanged. */
+    /** Expects that the packet was queued unchanged. */
     public void waiting() {
         noting(Reason.FRAGMENT_EARLY);
         check(Hook.Verdict.SENT, frame);
@@ -150,7 +150,7 @@ public final class Step {
         answered(Reason.REJECTED, answer);
     }
 
-    /** The packet ended here for this reason, and this frame is sent in its place. */
+    /** Expects that the packet was consumed for this reason, and that this frame is sent instead. */
     void answered(Reason reason, byte[] answer) {
         noting(reason);
         check(Hook.Verdict.SENT, answer);
@@ -162,13 +162,13 @@ public final class Step {
         return this;
     }
 
-    /** Expects that these segments come in at the clients' interface. */
+    /** Expects that these segments are injected at the clients' interface. */
     Step feeding(List<Packet> segments) {
         fed = segments;
         return this;
     }
 
-    /** The sequence number of the resulting segment: no row can foretell a cookie. */
+    /** The sequence number of the resulting segment. Rows need it because they cannot predict a SYN cookie. */
     int sequence() {
         return Transport.Tcp.in(outcome.frame()).sequence();
     }

@@ -85,7 +85,7 @@ public final class Story {
         }
     }
 
-    /** Gives the proxy the routes of {@link Tenants}. From now on each step also states what it does to hellos. */
+    /** Gives the proxy the SNI routes of {@link Tenants}. Each later step must also declare its effects on hellos. */
     void routeByName() {
         binds = true;
         path.forgetSums(true);
@@ -93,7 +93,7 @@ public final class Story {
         node(Tenants::added);
     }
 
-    /** Lets the tick come round after some time. It must make these segments come in, and no others. */
+    /** Advances the time and runs the timer, which must inject exactly these segments. */
     void ticksAfter(double seconds, Packet... nudges) {
         later(seconds);
         path.hellos().tick();
@@ -157,11 +157,11 @@ public final class Story {
         return at(where, side, frame, 0);
     }
 
-    /** @param segment as {@link DataPath#run} takes it */
+    /** @param segment the GSO segment size, see {@link DataPath#run} */
     public Step at(Hook where, Side side, byte[] frame, int segment) {
         finish();
         DataPath.Outcome outcome = path.run(where, side, frame, segment);
-        if (binds) { // cookies change with the time, so that any checksum may turn up
+        if (binds) { // cookies depend on the time, so any checksum value can occur
             byte[] usual = Transport.Tcp.withUsualZero(outcome.frame());
             outcome = new DataPath.Outcome(outcome.verdict(), usual, outcome.changed());
         }
@@ -239,13 +239,13 @@ public final class Story {
         client(packet).sent(forwarded(packet));
     }
 
-    /** Adds a flow that a peer carries. */
+    /** Adds a flow that is replicated from a peer. */
     public void carriedByPeer(Role client, Role vip, Role target, int protocol) {
         FlowRecord flow = PeerFlows.flow(family, client, vip, target, protocol);
         assertThat(path.shadows().put(PeerFlows.PEER, List.of(flow)).stored()).isEqualTo(1);
     }
 
-    /** Adds a flow between CLIENT and TARGET that a peer carries. */
+    /** Adds a flow between CLIENT and TARGET that is replicated from a peer. */
     public void carriedByPeer(int protocol) {
         carriedByPeer(Role.CLIENT, Role.VIP, Role.TARGET, protocol);
     }

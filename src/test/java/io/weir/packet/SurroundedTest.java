@@ -5,7 +5,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 
-/** Tests that share one network of their own, which is made before the first of them. */
+/** Base class for tests that share one network namespace, which is created before the first test. */
 abstract class SurroundedTest {
 
     static Surroundings surroundings;

@@ -48,7 +48,7 @@ public final class Surroundings implements AutoCloseable {
         return indices.get(side);
     }
 
-    /** Listens at the clients' interface from the first call on. For a thread inside. */
+    /** The capture on the clients' interface, started by the first call. Call it from inside the namespace. */
     Tap tap() {
         if (tap == null) {
             tap = new Tap(index(Side.CLIENTS));

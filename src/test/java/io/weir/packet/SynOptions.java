@@ -3,7 +3,7 @@ package io.weir.packet;
 import io.weir.model.IpAddress.Family;
 import java.nio.ByteBuffer;
 
-/** What a SYN or SYN-ACK offers; {@link #ABSENT} for an option that it lacks. */
+/** The TCP options of a SYN or SYN-ACK. {@link #ABSENT} marks a missing option. */
 record SynOptions(int mss, boolean sack, int scale) {
 
     static final int ABSENT = -1;
@@ -18,13 +18,15 @@ record SynOptions(int mss, boolean sack, int scale) {
         return Math.clamp(scale, 0, 14);
     }
 
-    /** As a host may write them: unaligned, around timestamps, and with an end of the list. */
+    /**
+     * The options as a host might encode them: unaligned, with timestamps between them, and with an end-of-list option.
+     */
     byte[] offered() {
         ByteBuffer bytes = ByteBuffer.allocate(20);
         if (scales()) {
             bytes.put(new byte[] {3, 3, (byte) scale});
         }
-        bytes.put(new byte[] {8, 10, 2, 4, 1, 1, 3, 3, 4, 2}); // whose values look like options
+        bytes.put(new byte[] {8, 10, 2, 4, 1, 1, 3, 3, 4, 2}); // timestamps whose values look like options
         if (mss != ABSENT) {
             bytes.putInt(0x02040000 | mss);
         }
@@ -34,7 +36,7 @@ record SynOptions(int mss, boolean sack, int scale) {
         return bytes.array();
     }
 
-    /** As the data path writes them. */
+    /** The options as the data path encodes them. */
     byte[] written() {
         return ByteBuffer.allocate(12)
                 .putInt(0x02040000 | mss)
@@ -43,7 +45,10 @@ record SynOptions(int mss, boolean sack, int scale) {
                 .array();
     }
 
-    /** What the target is told of a client's: without an MSS, the default of RFC 9293 section 3.7.1. */
+    /**
+     * The client's options as they are passed to the target. A missing MSS becomes the default of RFC 9293 section
+     * 3.7.1.
+     */
     SynOptions remembered(Family family) {
         return new SynOptions(mss != ABSENT ? mss : family == Family.V4 ? 536 : 1220, sack, scale);
     }

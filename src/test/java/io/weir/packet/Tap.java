@@ -18,7 +18,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Takes the frames that a program makes come in at an interface, which it does in a test run too. */
+/** Captures the frames that a program injects at an interface. Injection also happens in a test run. */
 final class Tap implements AutoCloseable {
 
     private static final byte[] OBJECT = Clang.object("""
@@ -70,7 +70,10 @@ final class Tap implements AutoCloseable {
         }
     }
 
-    /** What has come since the last call. A busy processor puts its queue off, so this waits for a marker behind the frames. */
+    /**
+     * The frames captured since the last call. A busy processor defers its queue, so this sends a marker and waits for
+     * it.
+     */
     synchronized List<byte[]> take() {
         List<byte[]> taken = new ArrayList<>();
         mark.run(marker);
@@ -84,7 +87,7 @@ final class Tap implements AutoCloseable {
         return taken;
     }
 
-    /** With the tag that the kernel keeps beside it. */
+    /** Rebuilds a frame, including the VLAN tag that the kernel stores in its metadata. */
     private static byte[] frame(MemorySegment record) {
         byte[] tag = record.asSlice(4, record.get(JAVA_BYTE, 4) == 0 ? 0 : 4).toArray(JAVA_BYTE);
         byte[] bytes = record.asSlice(8, record.get(JAVA_INT, 0)).toArray(JAVA_BYTE);

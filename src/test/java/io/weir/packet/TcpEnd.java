@@ -12,8 +12,8 @@ import java.util.Arrays;
 import java.util.BitSet;
 
 /**
- * As much of TCP as shows whether a stream arrives: it never sends again what was acknowledged, and fails on any byte or number that
- * the other end cannot have sent. A FIN has the place behind the last byte.
+ * A minimal TCP endpoint that checks a stream. It never retransmits acknowledged data, and fails on any byte or
+ * sequence number that the other end cannot have sent. A FIN occupies the offset after the last byte.
  */
 final class TcpEnd {
 
@@ -44,7 +44,7 @@ final class TcpEnd {
         peerIsn = syn.sequence();
     }
 
-    /** With a SACK block for what has come behind a gap. */
+    /** Builds a segment, with a SACK block for any data received after a gap. */
     Tcp segment(int from, int to) {
         sent = Math.max(sent, to);
         int block = received.nextSetBit(received());
@@ -96,7 +96,7 @@ final class TcpEnd {
         return from < to;
     }
 
-    /** Of one of its own sequence numbers. */
+    /** Converts one of this end's sequence numbers to a stream offset. */
     int place(int sequence) {
         return sequence - isn - 1;
     }

@@ -47,7 +47,10 @@ final class Tenants {
         return name.length() < 255 && name.matches("[!-~&&[^.*]]+\\.example\\.com\\.?") ? THIRD_TARGET : OTHER_TARGET;
     }
 
-    /** A row with these routes, in which a connection gets a cookie and its packets are taken. */
+    /**
+     * Creates a row with these routes, in which the data path answers with a SYN cookie and consumes the client's
+     * packets.
+     */
     static Row row(String sentence, BiConsumer<Story, Caller> told, Reason... others) {
         return Row.of(sentence, story -> {
                     story.routeByName();
@@ -58,7 +61,10 @@ final class Tenants {
                         Stream.concat(Stream.of(HELLO_TAKEN), Stream.of(others)).toArray(Reason[]::new));
     }
 
-    /** The same, and once more with the target's packets at egress, where these other reasons must be counted too. */
+    /**
+     * Like {@link #row}, plus a second row with the target's packets at egress, where the other reasons must be counted
+     * too.
+     */
     static List<Row> everywhere(String sentence, BiConsumer<Story, Caller> told, Reason... others) {
         return List.of(
                 row(sentence, told, others),

@@ -113,7 +113,7 @@ record Translated(Story story, Role client, int clientPort, Role vip, Role targe
         return this;
     }
 
-    /** The rest of the handshake. */
+    /** Completes the handshake. */
     Translated completes() {
         answers(reply(story.synAck(target, client)));
         story.client(request(ACK))
@@ -139,7 +139,7 @@ record Translated(Story story, Role client, int clientPort, Role vip, Role targe
                 .withSource(Optional.of(new TranslatedSource(new Flow.Peer(source.address(family), port), false)));
     }
 
-    /** What this host sends back to the sender of a packet. */
+    /** A reply from this host to the sender of a packet. */
     static Packet answer(Packet to, Transport answer) {
         return new Packet(
                 to.from(),

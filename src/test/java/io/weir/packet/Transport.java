@@ -25,12 +25,12 @@ public sealed interface Transport {
     /** The bytes, with the checksum for these addresses. */
     byte[] bytes(IpAddress source, IpAddress destination);
 
-    /** The same with another source port; unchanged if the protocol has no ports. */
+    /** A copy with another source port; unchanged if the protocol has no ports. */
     default Transport from(int port) {
         return this;
     }
 
-    /** The same with another destination port. */
+    /** A copy with another destination port. */
     default Transport to(int port) {
         return this;
     }
@@ -75,7 +75,10 @@ public sealed interface Transport {
                     Arrays.copyOfRange(frame, data, frame.length));
         }
 
-        /** The frame with a checksum of 0 in its usual form. XDP writes the other one, which is as right (RFC 1624 section 5). */
+        /**
+         * Normalizes a zero checksum to its usual form. XDP writes the other form, which is equally valid (RFC 1624
+         * section 5).
+         */
         static byte[] withUsualZero(byte[] frame) {
             boolean v4 = frame[14] >> 4 == 4;
             int at = v4 ? 50 : 70;

@@ -102,8 +102,8 @@ final class UdpRows {
                         })
                         .everywhere()
                         .counting(Reason.TABLE_FULL),
-                Row.of("datagrams get half of the table, and what they leave is for connections", story -> {
-                            story.node(setup -> setup.withHighWatermark(3)); // of four flows
+                Row.of("UDP flows get half of the table, and the rest is for TCP", story -> {
+                            story.node(setup -> setup.withHighWatermark(3)); // the table holds four flows
                             confirm(story, 5000);
                             confirm(story, 5001);
                             Packet third = asked(story, 5002);
@@ -111,7 +111,7 @@ final class UdpRows {
                             story.handshake();
                         })
                         .counting(Reason.TABLE_FULL),
-                Row.of("an empty group turns away no datagram of a flow that has its target", story -> {
+                Row.of("an empty group does not affect datagrams of an existing flow", story -> {
                             story.asks(story.udp(CLIENT, VIP));
                             story.weights();
                             story.asks(story.udp(CLIENT, VIP));
@@ -129,7 +129,7 @@ final class UdpRows {
                         })
                         .everywhere()
                         .counting(Reason.REPLY_UNPROVEN),
-                Row.of("a datagram on a flow that has timed out but is still there goes on with it", story -> {
+                Row.of("a datagram continues a flow that has timed out but was not removed yet", story -> {
                             story.exchange();
                             story.weights(OTHER_TARGET);
                             story.later(Setup.UDP_SECONDS + 1);
@@ -153,7 +153,7 @@ final class UdpRows {
                         })
                         .everywhere()
                         .in(Family.V4),
-                Row.of("a checksum that becomes zero is sent as its other form", story -> {
+                Row.of("a checksum that becomes zero is sent as 0xffff", story -> {
                             story.asks(summingToZero(
                                     story.udp(CLIENT, VIP),
                                     story.udp(CLIENT, VIP).toward(TARGET)));
@@ -163,7 +163,7 @@ final class UdpRows {
                             story.answers(answer);
                         })
                         .everywhere(),
-                Row.of("a checksum that was wrong stays as wrong as it was", story -> {
+                Row.of("a wrong checksum stays wrong by the same difference", story -> {
                     byte[] frame = story.udp(CLIENT, VIP).frame();
                     frame[frame.length - 1] ^= 1;
                     DataPath.Outcome outcome = story.path().run(story.hook(), Side.CLIENTS, frame);

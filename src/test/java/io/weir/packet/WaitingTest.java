@@ -26,7 +26,10 @@ import java.util.function.Consumer;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Fragments that overtake the first one of their datagram wait in a queue. So do segments until a PROXY header is acknowledged. */
+/**
+ * Tests the queue in which fragments wait for the first fragment of their datagram, and segments wait for the ACK of a
+ * PROXY header.
+ */
 @KernelTest
 class WaitingTest extends SurroundedTest {
 
@@ -141,7 +144,7 @@ class WaitingTest extends SurroundedTest {
         context.set(JAVA_INT.withByteAlignment(1), SINCE, context.get(JAVA_INT.withByteAlignment(1), SINCE) - Setup.HZ);
     }
 
-    /** No piece has gone round for more than a second. */
+    /** Simulates more than a second without any fragment in the queue. */
     private static void beSilent(Story story) {
         try (Arena arena = Arena.ofConfined()) {
             BpfMap lines = story.path().objects().map(MapShape.WAITING_LINES);
@@ -156,7 +159,7 @@ class WaitingTest extends SurroundedTest {
         return pieces.get(index).frame();
     }
 
-    /** The piece comes out at the other end of the pair of interfaces. */
+    /** Simulates a fragment's return from the other end of the queue's interface pair. */
     private static TestRun.Result round(Story story, TestRun.Result before) {
         TestRun.Result after = poll(story, before);
         assertThat(after.action()).isEqualTo(SENT);

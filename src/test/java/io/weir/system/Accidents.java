@@ -24,16 +24,21 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * What happens to files and revisions. Afterwards a node must serve what it served before, or refuse to start and say why.
+ * Faults that affect files and revisions. Afterwards a node must serve what it served before, or refuse to start and
+ * report why.
  *
- * <p>Each accident begins with a change of the access lists, which blocks one listed client and admits the other. So the sockets show
- * if a node serves an older configuration, or one without its lists. It ends with all files in order.
+ * <p>Each accident starts by changing the access lists to block one listed client and admit the other. The clients then
+ * reveal a node that serves an older configuration, or one without its lists. Each accident ends with all files
+ * repaired.
  */
 record Accidents(Site site, Traffic traffic, Feature accident) {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    /** The outages that concern the configuration. Others may remain from the event before, and the trial checks them at its end. */
+    /**
+     * The problems that concern the configuration. Other problems may remain from the previous event; the trial checks
+     * those at its end.
+     */
     private static final Set<String> ALARMS = Set.of(
             "reload_failed",
             "config_differs",
@@ -89,7 +94,7 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
         });
     }
 
-    /** No connection of a listed client is under way during the change, so each one has exactly one correct result. */
+    /** Changes the lists while no listed client connects, so that each connection has exactly one correct result. */
     private void changeLists(ListFiles next, Runnable change) {
         traffic.pauseListedClients();
         NEW_CONNECTIONS_SUCCEED.await(
@@ -120,7 +125,7 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
         repair.run();
     }
 
-    /** The files are empty or missing for a moment, as while a job downloads them. */
+    /** Changes weights while the list files are empty or missing, as they would be during a download. */
     private void changeWeights(ListFiles lists) {
         site.history.log(
                 "a weight changes while the lists are " + (accident == Feature.LIST_EMPTY ? "empty" : "missing"));
@@ -203,7 +208,7 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
         }
     }
 
-    /** A node that refuses to start must name the file that is at fault, and must start when that is repaired. */
+    /** A node that refuses to start must name the faulty file, and must start once the file is repaired. */
     private void startOrRefuse(Node node, Path cause, Runnable repair) {
         node.start();
         Optional<Program.End> refusal = node.awaitStartOrEnd();

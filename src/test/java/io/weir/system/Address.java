@@ -27,7 +27,7 @@ record Address(int net, int host) {
         V4,
         V6;
 
-        /** The option of {@code ip}. */
+        /** The option that selects this family in the {@code ip} command. */
         String option() {
             return this == V4 ? "-4" : "-6";
         }
@@ -46,7 +46,7 @@ record Address(int net, int host) {
         return new Address(net, 11 + index);
     }
 
-    /** What the router's NAT makes of a client's address. */
+    /** A client's address after the router's NAT. */
     Address translated() {
         return new Address(net + 8, host);
     }
@@ -63,7 +63,7 @@ record Address(int net, int host) {
         return (family == Family.V4 ? "%s:%s" : "[%s]:%s").formatted(text(family), port);
     }
 
-    /** With the prefix length of its network. */
+    /** The address with the prefix length of its network. */
     String onLink(Family family) {
         return text(family) + (family == Family.V4 ? "/24" : "/64");
     }

@@ -22,7 +22,7 @@ import java.util.Random;
 /** The client's end of a TCP connection, see {@link Server} for the protocol. */
 final class Client implements Runnable {
 
-    /** Between two exchanges of a lasting connection. */
+    /** The pause between two exchanges of a long-lived connection. */
     static final Duration PAUSE = Duration.ofMillis(400);
 
     /** A SYN is sent again after one second, so this allows for a few lost ones. */
@@ -72,7 +72,7 @@ final class Client implements Runnable {
     private void open() throws IOException {
         Connection.Plan plan = connection.plan;
         int openMs = plan.isDenied() ? DENIED_MS : plan.service().has(Feature.SMALL_BACKLOG) ? PATIENT_MS : CONNECT_MS;
-        // One segment, because a server that has dropped the first one after a SYN cookie resets the second.
+        // Send a single segment: a server that drops the first segment after a SYN cookie resets the second.
         ByteArrayOutputStream first = new ByteArrayOutputStream();
         plan.opening().serverName().map(ClientHello::of).ifPresent(first::writeBytes);
         first.writeBytes(new byte[] {Server.OPEN, (byte) (connection.id >> 8), (byte) connection.id});
@@ -115,7 +115,7 @@ final class Client implements Runnable {
 
     private void last() throws IOException {
         while (!connection.finishing) {
-            // It reads while it waits, so that it notices a reset at once.
+            // Read during the pause, to notice a reset immediately.
             socket.setSoTimeout((int) PAUSE.toMillis());
             try {
                 throw new ProtocolException("an unexpected byte, " + read());

@@ -37,8 +37,9 @@ import java.util.stream.Stream;
 /**
  * Writes the configuration file of a scenario.
  *
- * @param lists present from the first accident on
- * @param hasNamedSource whether each proxy has a source route for a host name, which only then has an address
+ * @param lists the access list files, which exist from the first accident on
+ * @param hasNamedSource whether each proxy has a source route for a host name; the name resolves only while this is
+ *     true
  */
 record Configuration(Scenario scenario, Version version, Optional<ListFiles> lists, boolean hasNamedSource) {
 
@@ -51,7 +52,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
     /** No client has this address. */
     private static final Address NAMED_SOURCE = new Address(19, 99);
 
-    /** What reloads and revisions switch between. */
+    /** The configurations that reloads and revisions switch between. */
     enum Version {
         FIRST,
         SERVER_REMOVED,

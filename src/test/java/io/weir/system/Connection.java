@@ -35,12 +35,12 @@ final class Connection {
         }
     }
 
-    /** How a client begins. */
+    /** How a client starts its connection. */
     enum Opening {
         PLAIN,
         ROUTED_NAME,
         OTHER_NAME,
-        /** It waits for the server's greeting, although the proxy waits for a TLS hello. */
+        /** The client waits for the server's greeting, although the proxy waits for a TLS hello. */
         SILENT;
 
         Optional<String> serverName() {
@@ -53,7 +53,7 @@ final class Connection {
     }
 
     /**
-     * @param port the VIP's
+     * @param port the port of the VIP
      * @param isBlocked whether an access list denies the client at this time
      */
     record Plan(
@@ -107,10 +107,10 @@ final class Connection {
     volatile double serverEnded = NEVER;
     volatile int bytesAfterFin;
 
-    /** Wrong bytes, which nothing excuses. */
+    /** Describes any corrupted bytes. Corruption is always a violation. */
     volatile Optional<String> corruption = Optional.empty();
 
-    /** Asks a lasting connection for a last exchange and an orderly end. */
+    /** Tells a long-lived connection to do a last exchange and close. */
     volatile boolean finishing;
 
     volatile boolean aborted;

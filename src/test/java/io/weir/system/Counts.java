@@ -12,7 +12,7 @@ import java.util.Optional;
 /** Compares the nodes' counts of open connections with the servers' sockets. */
 final class Counts {
 
-    /** Includes the time in which a node asks the endpoints of the connections that it has taken over. */
+    /** Includes the time that a node needs to probe the endpoints of connections that it has taken over. */
     private static final Duration SETTLING = Duration.ofSeconds(25);
 
     private Counts() {}
@@ -99,7 +99,7 @@ final class Counts {
         return site.history.connections().anyMatch(one -> belongsTo(one, row) && endedUnseen(one));
     }
 
-    /** Ends the connections about which nothing is promised, so that no socket waits for a peer that is gone. */
+    /** Aborts the connections that may have been lost, so that no socket waits for a peer that is gone. */
     static void abortLost(History history) {
         history.connections()
                 .filter(one -> one.isOpen() && history.mayBeLost(one))

@@ -24,7 +24,7 @@ record Explanations(Site site, Traffic traffic) {
         }
         for (Address client : clients) {
             Plan plan = traffic.plan(service, Connection.Kind.CLIENT_CLOSES, client);
-            // The command describes a client by its server name, so it cannot be asked about one without TLS.
+            // The command identifies an SNI client by its server name, so it cannot describe a client without TLS.
             if (!service.has(SNI) || plan.opening().serverName().isPresent()) {
                 check(traffic.prepare(plan).orElseThrow());
             }
@@ -38,7 +38,7 @@ record Explanations(Site site, Traffic traffic) {
                         plan.arrivesFrom().withPort(plan.family(), prepared.connection().id),
                         plan.service().vip().withPort(plan.family(), plan.port()),
                         plan.opening().serverName().map(name -> "&sni=" + name).orElse(""));
-        // The router chooses among active nodes, and each has its own turns and source address.
+        // The router chooses among the active nodes, and each has its own round robin position and source address.
         List<JsonNode> answers = (site.steering.usesAllNodes() ? site.nodes : List.of(site.steering.active()))
                 .stream().map(node -> node.get(question)).toList();
         Connection connection = plan.isDenied() ? prepared.start() : prepared.run();

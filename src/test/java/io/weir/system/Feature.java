@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
-/** Everything that a seed can choose, and which choices go together. */
+/** The features that a seed can choose, and which of them can be combined. */
 enum Feature {
     ONE_SWITCH(Kind.NETWORK),
     GATEWAY(Kind.NETWORK),
@@ -171,12 +171,12 @@ enum Feature {
     /** The features that cannot be combined with this one. Each pair is listed once. */
     private List<Feature> excludes() {
         return switch (this) {
-            // Routed VIPs are no addresses of the nodes, answers in NAT would need marks on the servers, and each
-            // node has source addresses of its own.
+            // Routed VIPs are not addresses of the nodes, NAT replies would need marks on the servers, and each node
+            // has its own source addresses.
             case BGP -> List.of(NAT, NO_ADDRESS, LOCAL_ADDRESS, CLIENTS_ON_NODES, SOURCE_ADDRESSES, TWO_MASTERS);
             // Weir refuses the first six. It cannot see a server's RST, and so counts that connection for minutes.
             case DSR -> List.of(NO_ADDRESS, LOCAL_ADDRESS, SNI, RETRIES, PROXY_V1, PROXY_V2, SERVER_RESETS);
-            // A host that has the VIP sends nothing to the other one that has it.
+            // A host that has the VIP cannot send to another host with the same VIP.
             case TWO_MASTERS -> List.of(SERVERS_ON_NODES, CLIENTS_ON_NODES);
             // If a server drops the handshake's last ACK after a SYN cookie, both ends wait, also without Weir.
             case SMALL_BACKLOG -> List.of(SERVER_SPEAKS_FIRST);

@@ -13,18 +13,21 @@ import java.util.stream.Stream;
 final class History {
 
     /**
-     * A period also covers connections that were opened so many seconds before it. Their handshake may be under way, or no peer
-     * may know of them yet.
+     * A period also covers connections opened this many seconds before it. Their handshake may be in progress, or they
+     * may not be replicated yet.
      */
     private static final double LEAD_SECONDS = 2;
 
-    /** After a move, neighbours must hear the announcement, and a listener on {@code :local} must notice the address. */
+    /**
+     * The time after a move for neighbours to receive the announcement, and for a {@code :local} listener to notice the
+     * address.
+     */
     private static final double TRAIL_SECONDS = 1;
 
     enum Rule {
         /** New connections may fail. */
         MAY_BE_REFUSED,
-        /** Open connections may end, and then both ends learn of it. */
+        /** Open connections may end, but both ends must be notified. */
         MAY_END,
         /** Open connections may be lost without notice. */
         MAY_BE_LOST,
@@ -124,7 +127,7 @@ final class History {
         return periods(rule, connection).anyMatch(period -> period.overlaps(connection));
     }
 
-    /** Whether nothing is promised about the fate of a connection. */
+    /** Whether the product gives no guarantee for a connection. */
     boolean mayBeLost(Connection connection) {
         return openedIn(Rule.MOVING, connection)
                 || wasOpenIn(Rule.MAY_BE_LOST, connection)

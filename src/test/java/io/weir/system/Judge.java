@@ -30,7 +30,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Checks the invariants that the history alone decides. It asks no node. */
+/** Checks the invariants that depend only on the history, without querying a node. */
 record Judge(History history) {
 
     private static final double REPLICATION_SECONDS = 1;
@@ -113,7 +113,7 @@ record Judge(History history) {
                 "; that server was taken out");
     }
 
-    /** Compares each connection with the one before of the same client. */
+    /** Compares each connection with the previous connection of the same client. */
     private void persistence(List<Violation> found) {
         Map<List<Object>, List<Connection>> clients = new HashMap<>();
         history.connections()
@@ -128,9 +128,9 @@ record Judge(History history) {
     }
 
     /**
-     * Whether a connection has the server of the client's latest one, or may have another. Active nodes learn of each other's
-     * connections with a delay. So a node may not know those that began together with this one, and any of those that began together
-     * with the latest one may count as the latest.
+     * Whether a connection has the same server as the client's latest connection, or is allowed to differ. Active nodes
+     * learn of each other's connections with a delay. A node may therefore miss connections that started together with
+     * this one, and any connection that started together with the latest may count as the latest.
      */
     private boolean follows(List<Connection> earlier, Connection one) {
         double delay = one.plan.service().has(BGP) ? REPLICATION_SECONDS : 0;
@@ -152,7 +152,7 @@ record Judge(History history) {
 
     private static boolean isPersistent(Connection one) {
         Service service = one.plan.service();
-        // These begin during the traffic, and a client's first connections may go to different servers.
+        // Listed clients start during the traffic, and a client's first connections may go to different servers.
         if (Address.LISTED_CLIENTS.contains(one.plan.client()) && !service.has(HASHED_PERSISTENCE)) {
             return false;
         }

@@ -12,11 +12,11 @@ import java.util.stream.Stream;
 /**
  * A file with an access list for each service. All nodes read the same files.
  *
- * @param blocked the one of {@link Address#LISTED_CLIENTS} that the lists keep out
+ * @param blocked the client from {@link Address#LISTED_CLIENTS} that the lists deny
  */
 record ListFiles(Path directory, Address blocked) {
 
-    /** The list of a service that is in a file: {@link Feature#ALLOW} or {@link Feature#DENY}. */
+    /** Which of a service's lists is stored in a file: {@link Feature#ALLOW} or {@link Feature#DENY}. */
     static Feature listOf(Service service) {
         return service.has(ALLOW) ? ALLOW : DENY;
     }

@@ -198,7 +198,7 @@ final class Network {
         return "sysctl -qw net.ipv4.tcp_syncookies=" + (scenario.has(SYN_COOKIES) ? 2 : 1) + "\n";
     }
 
-    /** Makes the host of a node. Each boot gets a new namespace, so that nothing of the last one's kernel is left. */
+    /** Creates the host of a node. Each boot gets a new namespace, so that no kernel state survives. */
     Host boot(int node, int boot) {
         Host host = lab.host("lb" + node + "-" + boot);
         for (int net : nets()) {

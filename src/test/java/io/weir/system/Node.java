@@ -83,7 +83,7 @@ final class Node {
         isPowered = true;
     }
 
-    /** Ends the process and the data path. The cables are removed before, so nobody is told. */
+    /** Ends the process and the data path. The cables are removed first, so peers and clients get no notice. */
     void powerOff() {
         isPowered = false;
         kill();
@@ -107,8 +107,8 @@ final class Node {
     }
 
     /**
-     * A command of the program, with the node's own /etc/hosts, /etc/resolv.conf and /run/weir. A real host has its own processors.
-     * Here, a session of its own gives the command its share of them on a busy machine.
+     * A weir command with the node's own /etc/hosts, /etc/resolv.conf and /run/weir. It runs in its own session to get
+     * a fair share of CPU time on a busy machine, because a real host has its own processors.
      */
     private String[] words(String... arguments) {
         List<String> words = new ArrayList<>(List.of(
@@ -153,7 +153,7 @@ final class Node {
         });
     }
 
-    /** Empty if the node has started. */
+    /** Waits until the node is ready or has exited. Returns empty if it is ready. */
     Optional<Program.End> awaitStartOrEnd() {
         Program process = processes.getLast();
         OPERATIONS_SUCCEED.await(
@@ -172,7 +172,7 @@ final class Node {
         processes.getLast().stop();
     }
 
-    /** What {@code weir-ready} tells keepalived. */
+    /** The result that {@code weir-ready} gives to keepalived. */
     boolean mayHaveVips() {
         String name = pins().toString().substring(1).replace("/", "%2f");
         try {

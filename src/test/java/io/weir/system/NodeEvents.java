@@ -12,15 +12,15 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** What happens to nodes. Each event ends with a whole cluster that is in sync. */
+/** Events that affect nodes. Each event ends with all nodes running and in sync. */
 record NodeEvents(Site site, History history) {
 
     private static final Duration HANDOVER = Duration.ofSeconds(30);
 
     /**
-     * The data path forwards without the process, so nothing is excused.
+     * Restarts a node's process. The data path keeps forwarding, so no connection may fail.
      *
-     * @param start gets the stopped node, and returns when it runs
+     * @param start starts the stopped node, and returns when it runs
      */
     void restart(boolean kills, Consumer<Node> start) {
         Node node = site.steering.active();
@@ -72,7 +72,7 @@ record NodeEvents(Site site, History history) {
         history.during(Rule.MOVING, _ -> site.steering.usesAllNodes(), () -> site.steering.join(node));
     }
 
-    /** Takes a node's power, and boots it when a peer has noticed. Its servers and clients die with it. */
+    /** Powers a node off, and boots it once a peer has noticed. Servers and clients on the node die with it. */
     private void reboot(Node node, boolean isActive, Consumer<Node> start) {
         List<Service> hosted = site.scenario.services().stream()
                 .filter(service -> service.isOnNode(node.index))

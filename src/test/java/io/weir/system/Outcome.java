@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 /**
  * The result of a trial.
  *
- * @param details after a failure, all connections and the nodes' logs and reports
+ * @param details all connections and the nodes' logs and reports, if the trial failed
  */
 record Outcome(
         Scenario scenario,

@@ -13,8 +13,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Waits until the nodes have taken a server out or back in. Their reports only end the time in which failures are excused: the
- * deadline bounds that time, and the sockets show whether the report was true.
+ * Waits until the nodes have removed or restored a server. Failures are tolerated until the nodes report the change, at
+ * most until a deadline. The sockets then show whether the report was true.
  */
 record Pools(Site site) {
 

@@ -81,7 +81,7 @@ record Scenario(
         return new Scenario(seed, features, events, services, true);
     }
 
-    /** Adds so many features of a kind, and returns them. */
+    /** Adds {@code count} random features of a kind, and returns them. */
     private static List<Feature> choose(Set<Feature> features, Kind kind, int count, Random random) {
         List<Feature> chosen = new ArrayList<>();
         for (Feature feature : shuffled(kind, random)) {
@@ -131,7 +131,7 @@ record Scenario(
         return choice(event, 2);
     }
 
-    /** One of so many variants of an event. */
+    /** Chooses one of an event's variants. */
     int choice(Feature event, int variants) {
         return Seed.random(seed + event.ordinal()).nextInt(variants);
     }

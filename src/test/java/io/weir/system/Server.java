@@ -195,7 +195,7 @@ final class Server implements AutoCloseable {
         acceptors.clear();
     }
 
-    /** Ends as a process that crashes. */
+    /** Closes all sockets as a crashing process would. */
     @Override
     public void close() {
         stopListening();

@@ -21,7 +21,9 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** What happens to servers. An event hits the same server of all services, and ends when it is back in use. */
+/**
+ * Events that affect servers. An event hits the same server in all services, and ends when that server is back in use.
+ */
 record ServerEvents(Site site, History history, int server) {
 
     private static final Duration NOTICE = Duration.ofSeconds(12);
@@ -181,7 +183,7 @@ record ServerEvents(Site site, History history, int server) {
         }
     }
 
-    /** The server's lasting connections that no earlier event may have lost. */
+    /** The server's long-lived connections, except those that an earlier event may have broken. */
     private List<Connection> established() {
         return history.connections()
                 .filter(one -> one.server == server && one.plan.kind().isLasting())

@@ -26,7 +26,7 @@ import java.util.stream.IntStream;
 /**
  * One proxy, or two that share their targets, with its own VIP, ports, three servers and clients.
  *
- * @param features its own and those of the scenario
+ * @param features the features of this service and of the whole scenario
  */
 record Service(int number, Set<Feature> features) {
 

@@ -21,7 +21,7 @@ final class Shrinker {
         this.smallest = failed;
     }
 
-    /** Returns the smallest failure that so many further trials find. */
+    /** Returns the smallest failing scenario found within the given number of trials. */
     static Outcome shrink(Outcome failed, int trials, Function<Scenario, Outcome> trial) {
         Shrinker shrinker = new Shrinker(failed, trials, trial);
         String message = failed.violations().getFirst().getMessage();

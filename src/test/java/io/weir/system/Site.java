@@ -27,7 +27,7 @@ final class Site {
     final History history;
     final Network network;
 
-    /** Has the files of all nodes. */
+    /** The directory with the files of all nodes. */
     final Path directory;
 
     final List<Node> nodes = new ArrayList<>();
@@ -122,7 +122,7 @@ final class Site {
                 .findFirst();
     }
 
-    /** Waits until the nodes say that a failover is safe, as a careful operator does. */
+    /** Waits until the nodes report that a failover is safe, as a careful operator would. */
     void awaitSync() {
         OPERATIONS_SUCCEED.await(
                 SYNC,

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.system;
 
-/** Leads the clients' packets to the nodes. */
+/** Directs the clients' packets to the nodes. */
 interface Steering {
 
     /** A node that gets clients' packets. */
     Node active();
 
-    /** Whether a node's arrival moves connections. */
+    /** Whether all nodes get traffic, so that a joining node takes over connections. */
     boolean usesAllNodes();
 
     /** Called when a node has become ready. Returns when it has its role. */

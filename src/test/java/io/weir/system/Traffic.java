@@ -29,7 +29,7 @@ final class Traffic implements AutoCloseable {
 
     private static final Duration INTERVAL = Duration.ofMillis(200);
 
-    /** So many connections of each lasting kind are kept open in a service. */
+    /** The number of long-lived connections of each kind that a service keeps open. */
     private static final int LASTING = 4;
 
     private final Site site;
@@ -75,7 +75,10 @@ final class Traffic implements AutoCloseable {
         blocked = Optional.empty();
     }
 
-    /** The blocked client tries each time, so that it also finds a list that is absent only for a moment. */
+    /**
+     * Opens connections of the listed clients. The blocked client connects every time, to catch a list that is missing
+     * only briefly.
+     */
     private synchronized void openListed(Service service) {
         for (Address client : Address.LISTED_CLIENTS) {
             if (blocked.isPresent() && (client.equals(blocked.get()) || random.nextInt(5) == 0)) {
@@ -173,7 +176,7 @@ final class Traffic implements AutoCloseable {
         }
     }
 
-    /** Empty if a socket of the node has the port. */
+    /** Binds a socket for a planned connection. Returns empty if one of the node's sockets has the port. */
     synchronized Optional<Prepared> prepare(Plan plan) {
         Connection connection = new Connection(plan, nextPort++, site.history.now());
         Host host = host(plan.client());

@@ -59,7 +59,7 @@ final class Trial {
         }
     }
 
-    /** Leaves time in which connections must work without an excuse. It is longer than the lead of a period. */
+    /** Lets traffic run for a time in which no failure is tolerated. It is longer than the lead time of a period. */
     static void letTrafficRun() {
         LockSupport.parkNanos(CALM.toNanos());
     }

@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
-/** An invariant does not hold. The message begins with the name of the service, if it concerns one. */
+/** Thrown when an invariant is violated. The message starts with the name of the affected service, if there is one. */
 final class Violation extends RuntimeException {
 
     private static final long serialVersionUID = 1;
@@ -44,7 +44,7 @@ final class Violation extends RuntimeException {
         void await(Duration timeout, Supplier<Optional<String>> problem) {
             long deadline = System.nanoTime() + timeout.toNanos();
             while (true) {
-                // Read before the poll, so that a slow poll is not the last one.
+                // Read the clock before polling, so that a slow poll is followed by one more.
                 boolean isLast = System.nanoTime() > deadline;
                 Optional<String> found = problem.get();
                 if (found.isEmpty()) {

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Moves the VIPs as keepalived does, without preemption. A real keepalived also moves them when the machine stalls, and the test
- * could not tell that from a fault.
+ * Moves the VIPs as keepalived does, without preemption. A real keepalived also moves them when the machine stalls,
+ * which the test could not distinguish from a fault.
  */
 final class Vrrp implements Steering {
 
@@ -57,14 +57,17 @@ final class Vrrp implements Steering {
         return nodes.get(1 - master.index);
     }
 
-    /** Gives a node the addresses, and tells the neighbours. The kernel announces a new IPv6 address itself, unless it has `nodad`. */
+    /**
+     * Adds the addresses to a node and announces them to the neighbours. The kernel announces a new IPv6 address
+     * itself, unless it has `nodad`.
+     */
     void claim(Node node) {
         node.host()
                 .run(forEachAddress("ip address add %1$s dev %3$s; ip address add %2$s dev %3$s preferred_lft 0")
                         + forEachAddress("arping -q -U -c 1 -I %3$s %1$s >/dev/null 2>&1 &"));
     }
 
-    /** Ends a time with two masters. */
+    /** Ends a split brain by leaving the VIPs to the winner. */
     void yieldTo(Node winner) {
         release(master);
         master = winner;

@@ -91,7 +91,7 @@ public final class BpfElf {
                 .toList();
     }
 
-    /** The functions that one calls, and those whose address it takes for a callback. */
+    /** The functions that a function calls or passes as callbacks. */
     public List<Function> callees(Function function) {
         List<Instruction> code = instructions(function);
         List<Function> callees = new ArrayList<>();
@@ -111,7 +111,9 @@ public final class BpfElf {
         return callees.stream().distinct().toList();
     }
 
-    /** The object with a program that every verifier refuses: it begins with a read of r9, which nothing has written. */
+    /**
+     * A copy of the object in which a program fails every verifier, because it starts by reading the uninitialized r9.
+     */
     public byte[] withRefused(String name) {
         Function program = functions().stream()
                 .filter(function -> function.name().equals(name))

@@ -81,8 +81,8 @@ public final class Browser implements AutoCloseable {
     }
 
     /**
-     * Shortens the timeouts of the next pages and moves their clock over the rest, to test what they show after minutes. Their work takes
-     * the time that it really takes: else a page on a busy machine would think that its node is lost.
+     * Shortens the timers of the next pages and advances their clock to match, to test what they show after minutes.
+     * The clock runs normally while a page works; otherwise a page on a busy machine would consider its node lost.
      */
     public void hasten(int times) {
         devTools("Page.addScriptToEvaluateOnNewDocument", Map.of("source", """

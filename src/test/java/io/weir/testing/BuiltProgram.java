@@ -19,7 +19,7 @@ public final class BuiltProgram {
         return wordsOf(ROOT, arguments);
     }
 
-    /** The same for the program of another built checkout. */
+    /** Like {@link #words}, but for the program of another built checkout. */
     public static List<String> wordsOf(Path checkout, String... arguments) {
         Path target = checkout.resolve("target").toAbsolutePath();
         List<String> words = new ArrayList<>(

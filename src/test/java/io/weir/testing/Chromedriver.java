@@ -57,10 +57,10 @@ public final class Chromedriver implements AutoCloseable {
             }
         };
 
-        /** The command line that runs a program there. */
+        /** The command line that runs a program in this place. */
         List<String> words(List<String> program);
 
-        /** Does work on a thread there. */
+        /** Runs work on a thread in this place. */
         <T> T in(Callable<T> work);
     }
 

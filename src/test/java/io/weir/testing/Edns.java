@@ -5,7 +5,7 @@ import io.weir.config.ConfigFile;
 import io.weir.model.Desired;
 import io.weir.model.HealthCheck;
 
-/** Parts of a configuration from their text. */
+/** Parses parts of a configuration from EDN text. */
 public final class Edns {
 
     private Edns() {}
@@ -14,7 +14,7 @@ public final class Edns {
         return ConfigFile.parse("{:proxies [" + proxies + "] :settings {" + settings + "}}", "test.edn");
     }
 
-    /** @param keys of a health check, without the braces */
+    /** @param keys the keys of a health check, without the braces */
     public static HealthCheck check(String keys) {
         Desired desired = desired(
                 "{:name \"p\" :listen {:port 1} :default-target \"10.0.0.1:1\" :health-check {" + keys + "}}",

@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** A data path whose failed connections the test makes. */
+/** A fake source of failed connections, which the test supplies. */
 public final class FakeFailures implements FailureSource {
 
     public final Queue<FailedConnection> waiting = new ConcurrentLinkedQueue<>();

@@ -92,7 +92,7 @@ public final class MemoryDataplane implements Dataplane {
     private final Map<String, Attachment> attachments;
     private final Map<Slots, Set<Integer>> distinct = new HashMap<>();
 
-    /** Makes one that does not report how it is attached. */
+    /** Creates a data path that does not report how it is attached. */
     public MemoryDataplane() {
         this(false, Map.of());
     }
@@ -103,14 +103,15 @@ public final class MemoryDataplane implements Dataplane {
     }
 
     /**
-     * Makes one that checks after each write that no entry refers to a missing one. Only for engines that the test itself runs:
-     * in an engine's own thread, the error would end the thread, and its callers would wait forever.
+     * Creates a data path that checks after each write that no entry refers to a missing one. Use it only with engines
+     * that run on the test's thread: on an engine's own thread, the error would end that thread and block its callers
+     * forever.
      */
     public static MemoryDataplane strict() {
         return new MemoryDataplane(true, Map.of());
     }
 
-    /** Makes one that reports to be attached to this interface. */
+    /** Creates a data path that reports being attached to this interface. */
     public static MemoryDataplane attachedTo(String interfaceName) {
         return new MemoryDataplane(
                 false, Map.of(interfaceName, new Attachment(Settings.XdpMode.NATIVE, "the driver has it")));

@@ -17,7 +17,10 @@ public final class Seed {
 
     private static final boolean IS_CI = "true".equals(System.getenv("CI"));
 
-    /** One case in so many runs. CI has the same seeds every time, so new cases are found by hand, where all of them run. */
+    /**
+     * Only one in this many cases runs. CI uses the same seeds every time, so it finds nothing new; local runs use all
+     * cases.
+     */
     private static final int THINNING = Boolean.getBoolean("weir.quick") ? 10 : IS_CI ? 8 : 1;
 
     private Seed() {}
@@ -43,7 +46,7 @@ public final class Seed {
         return new Random(new SplittableRandom(seed).nextLong());
     }
 
-    /** How many of so many random cases run. */
+    /** The number of random cases to run, out of the given total. */
     public static int thinned(int cases) {
         return Math.ceilDiv(cases, THINNING);
     }
@@ -65,7 +68,9 @@ public final class Seed {
         }
     }
 
-    /** The same on all processors, for many independent cases. If several fail, any one of them is reported. */
+    /**
+     * Like {@link #times}, but in parallel, for many independent cases. If several fail, any one of them is reported.
+     */
     public static void timesInParallel(int cases, Case one) {
         long first = pick();
         if (isGiven()) {

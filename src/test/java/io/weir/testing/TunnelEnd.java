@@ -6,7 +6,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** The end of IPIP tunnels and of GUE tunnels to port 6080, for kernels without the modules for one. */
+/** Terminates IPIP tunnels and GUE tunnels to port 6080, on kernels that lack the tunnel modules. */
 public final class TunnelEnd {
 
     private static final String UNWRAP = """

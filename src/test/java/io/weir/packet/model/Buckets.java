@@ -6,14 +6,16 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** Token buckets for limits of new connections, by client or by target. The unit is connections times jiffies in a second. */
+/**
+ * Token buckets for rate limits, per client or per target. One connection costs as many tokens as a second has jiffies.
+ */
 final class Buckets<T> {
 
     private record Level(long left, long at) {}
 
     private final Map<T, Level> levels = new HashMap<>();
 
-    /** Whether there is a connection left for a flow that begins. It is taken if attempts count. */
+    /** Whether the limit allows a new flow. Takes a connection from the bucket if the limit counts attempts. */
     boolean begins(T of, Optional<Rate> limit, boolean isTcp, long now) {
         if (limit.isEmpty() || limit.get().count() == Rate.Count.ATTEMPTS) {
             return take(of, limit, now);
@@ -21,7 +23,7 @@ final class Buckets<T> {
         return !isTcp || left(of, limit.get(), now) >= Setup.HZ;
     }
 
-    /** Takes one connection for a handshake that is complete, if these count. */
+    /** Takes a connection from the bucket for a completed handshake, if the limit counts handshakes. */
     boolean completes(T of, Optional<Rate> limit, long now) {
         return take(of, limit.filter(rate -> rate.count() == Rate.Count.HANDSHAKES), now);
     }

@@ -83,13 +83,13 @@ final class Choice {
         return new Result(isOfOther ? Reason.NO_TARGET_OF_FAMILY : Reason.NO_TARGET, 0);
     }
 
-    /** For what a target is asked that a client's port is known with. */
+    /** The purpose for which a client port's previous target is checked. */
     enum How {
-        /** A connection that begins. */
+        /** A new connection. */
         NEW,
-        /** The same, if the port were not known. */
+        /** A new connection, ignoring the port's previous target. */
         AFRESH,
-        /** Datagrams that have gone there before. */
+        /** Further datagrams of an existing UDP flow. */
         DATAGRAMS
     }
 

@@ -41,21 +41,21 @@ final class Flow {
     State state;
     int flags;
     int acknowledgment;
-    /** Whether packets with the target's address came that were not proven to be its own. */
+    /** Whether unverified packets with the target's source address have arrived. */
     boolean unproven;
-    /** Whether its target has a connection of its own with the client's port. */
+    /** Whether the target also has a direct connection with the client's port. */
     boolean another;
 
     long seen;
     long created;
-    /** When it was asked last whether the client's datagrams still go there. */
+    /** When the target of this UDP flow was last checked. */
     long asked;
 
     NodeId owner;
     final long[] packets = new long[2];
     final long[] bytes = new long[2];
     int bucket;
-    /** The greater, the later it gives way to others; 0: it never does. */
+    /** The eviction order: flows with higher values are evicted later, and 0 means never. */
     long turn;
 
     Flow(Key key, int proxy, IpAddress address, int port, State state) {
@@ -82,7 +82,11 @@ final class Flow {
     /** State and flags, which change together. */
     record Standing(State state, int flags) {
 
-        /** After the FIN or RST of one side. @param taken whether it acknowledges the client's FIN */
+        /**
+         * The state after a FIN or RST from one side.
+         *
+         * @param taken whether the packet acknowledges the client's FIN
+         */
         Standing closed(boolean byTarget, int tcpFlags, boolean taken) {
             boolean reset = (tcpFlags & RST) != 0;
             int now = flags | (reset ? RESET : byTarget ? FIN_TARGET : FIN_CLIENT);

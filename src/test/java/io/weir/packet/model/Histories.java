@@ -71,7 +71,7 @@ final class Histories {
     private List<Packet> rest = List.of();
     private boolean restByTarget;
 
-    /** @param small whether the flow table is so small that flows give way to others */
+    /** @param small whether the flow table is so small that flows get evicted */
     Histories(Random random, boolean small) {
         this.random = random;
         this.small = small;
@@ -82,7 +82,7 @@ final class Histories {
         this.portsApart = chance(50) ? 100 : 0;
     }
 
-    /** A random part of the roles, at least one. With few roles, flows have more packets. */
+    /** A random non-empty subset of the roles. With few roles, each flow gets more packets. */
     private <T> List<T> some(T[] of) {
         List<T> shuffled = new ArrayList<>(List.of(of));
         Collections.shuffle(shuffled, random);
@@ -245,7 +245,9 @@ final class Histories {
         }
     }
 
-    /** A message about a possible flow of a client here, to any target, rarely to one that is not configured. */
+    /**
+     * A peer's report about a flow of one of the clients. Its target is random, and occasionally not configured here.
+     */
     Word word() {
         Role client = clients.get(random.nextInt(clients.size()));
         Role vip = vips.get(random.nextInt(vips.size()));

@@ -35,7 +35,7 @@ final class Memory {
     long now = 1L << 40;
 
     /**
-     * @param connections of this node, and as many of its peers
+     * @param connections the capacity for local flows, and also for replicated flows
      * @param small whether the flow table has one bucket
      */
     Memory(int connections, boolean small) {
@@ -58,7 +58,7 @@ final class Memory {
         flow.bytes[reply ? 1 : 0] += bytes;
     }
 
-    /** The half-open flow of a client's packet, which is young again. */
+    /** Finds the half-open flow of a client's packet and refreshes its timestamp. */
     Flow halfOpen(Key packet) {
         return renewed(table.ofClient(packet, Flow.HALF_OPEN, now));
     }
@@ -76,7 +76,7 @@ final class Memory {
         return table.ofTarget(flow.answer(), Flow.HALF_OPEN, now) != null;
     }
 
-    /** Whether the target answers the client's port for another VIP. */
+    /** Whether the target already has a connection with the client's port through another VIP. */
     boolean isTaken(Flow flow) {
         Flow standing = table.ofTarget(flow.answer(), Flow.CONFIRMED, now);
         return standing != null && standing.state == State.ESTABLISHED && !isSameVip(standing.key, flow.key);
@@ -122,7 +122,7 @@ final class Memory {
         return targetBuckets.begins(target, setup.limits().perTarget(), protocol == Transport.TCP, now);
     }
 
-    /** Whether the limits allow a handshake to be completed; else the reason why they do not. */
+    /** The reason why a rate limit refuses to complete a handshake; NONE if the limits allow it. */
     Reason completes(Flow half, Setup setup) {
         if (!sourceBuckets.completes(source(half.key.source()), setup.limits().perSource(), now)) {
             return Reason.SOURCE_LIMITED;
@@ -132,7 +132,7 @@ final class Memory {
                 : Reason.TARGET_LIMITED;
     }
 
-    /** Puts a flow into the table. False: no other gives way. */
+    /** Inserts a flow. Returns false if there is no room and no flow can be evicted. */
     boolean put(Flow flow) {
         Optional<Table.Place> place = table.place(flow.key.family());
         if (place.isEmpty()) {
@@ -146,7 +146,7 @@ final class Memory {
         return true;
     }
 
-    /** Puts a half-open flow into the table. False: no other gives way. */
+    /** Inserts a half-open flow. Returns false if there is no room and no flow can be evicted. */
     boolean begin(Flow half) {
         half.seen = now;
         half.created = now;
@@ -172,11 +172,11 @@ final class Memory {
         ALREADY,
         /** There is no room. */
         FULL,
-        /** The target answers the client's port for another VIP. */
+        /** The target already has a connection with the client's port through another VIP. */
         TAKEN
     }
 
-    /** Confirms a half-open flow or one of a peer, which then has this state and these flags. */
+    /** Confirms a half-open or replicated flow, and gives it this state and these flags. */
     Confirmation confirm(Flow flow, Flow.Standing standing, Setup setup) {
         boolean shadowed = flow.state == State.SHADOWED;
         boolean datagrams = flow.key.protocol() == Transport.UDP;
@@ -248,7 +248,7 @@ final class Memory {
                 flowCount);
     }
 
-    /** All that is not over. */
+    /** The tables, without flows that have timed out. */
     Tables tables() {
         Map<Key, Tables.Flow> confirmed = new HashMap<>();
         Map<Key, Tables.HalfOpen> half = new HashMap<>();

@@ -45,7 +45,7 @@ final class Model {
     /** @param frame the resulting packet; null if it is dropped and its bytes do not matter */
     record Outcome(Hook.Verdict verdict, byte[] frame) {}
 
-    /** Applies a message from a peer about a flow. False: it could mean either of two flows, and nothing is done. */
+    /** Applies a peer's report about a flow. Returns false and does nothing if the report could match two flows. */
     boolean told(Histories.Word word) {
         if (word.what() == Histories.What.CARRIES && peers.isAmbiguous(word.flow())) {
             return false;
@@ -132,7 +132,7 @@ final class Model {
         return flow == null ? null : new Found(flow, true, true);
     }
 
-    /** Whether a packet belongs to the connection that the client's port has begun since. */
+    /** Whether a packet belongs to a newer connection of the same client port. */
     private boolean yields(Reading packet, Flow flow) {
         if ((flow.flags & Flow.CONTESTED) == 0 || isOpening(packet)) {
             return false;
@@ -149,7 +149,7 @@ final class Model {
         return true;
     }
 
-    /** A datagram asks once a second whether it still goes there. */
+    /** Whether a UDP flow must leave its target. This is checked once per second. */
     private boolean leavesTarget(Side side, Reading packet, Flow flow) {
         if (memory.now - flow.asked < Setup.HZ) {
             return false;
@@ -162,7 +162,7 @@ final class Model {
         return leaves;
     }
 
-    /** What any packet does to its flow; false if that has ended and the packet is about another one. */
+    /** Updates a flow for any packet. Returns false if the flow has ended and the packet belongs to a new one. */
     private boolean follow(Hook hook, Side side, Reading packet, Found known) {
         Flow flow = known.flow();
         boolean isPlain = (packet.tcpFlags & TELLING) == 0;
@@ -185,7 +185,9 @@ final class Model {
         return true;
     }
 
-    /** What SYN, FIN and RST do to their flow; false if that has ended and the packet is about another one. */
+    /**
+     * Applies a SYN, FIN or RST to its flow. Returns false if the flow has ended and the packet belongs to a new one.
+     */
     private boolean change(Hook hook, Side side, Reading packet, Found known) {
         Flow flow = known.flow();
         boolean ends = (packet.tcpFlags & (FIN | RST)) != 0;
@@ -223,7 +225,10 @@ final class Model {
         flow.become(flow.standing().closed(known.reply(), packet.tcpFlags, taken));
     }
 
-    /** Whether a SYN goes to the flow's target; else a target is chosen for it, and the flow stays until that is proven. */
+    /**
+     * Whether a SYN goes to the existing flow's target. Otherwise a new target is chosen, and the old flow stays until
+     * the new one is verified.
+     */
     private boolean reopens(Side side, Reading packet, Flow flow) {
         boolean late = memory.isOver(flow);
         if ((flow.flags & Flow.OVER) != 0 || (late && flow.state == State.CLOSING)) {
@@ -288,7 +293,7 @@ final class Model {
         return output.leave(hook, flow, translation, way, obstacle);
     }
 
-    /** What the quoted packet's flow makes of an answer to it; null if there is none. */
+    /** The translation for a reply to the quoted packet; null if that packet has no flow. */
     private Rewrite quoted(Hook hook, Reading packet, Key answer) {
         for (Set<State> states : List.of(Flow.CONFIRMED, Flow.HALF_OPEN, Flow.SHADOWED)) {
             Flow flow = memory.table.ofTarget(answer, states, memory.now);

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 class ModelTest {
 
     private static final int STEPS = 150;
-    /** In seconds: with this many jiffies in one, no difference of times may be half of 2^32. */
+    /** The maximum age in seconds. At the tests' jiffy rate, no time difference may reach 2^31. */
     private static final double LONGEST_AGE = 2000;
 
     private static final int ROOMY = 1000;

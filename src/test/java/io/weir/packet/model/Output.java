@@ -8,7 +8,7 @@ import io.weir.packet.Tables.State;
 import io.weir.packet.model.Model.Outcome;
 import java.util.Set;
 
-/** How a packet leaves, what keeps it from leaving, and the check of the reverse path. */
+/** Models how a packet is sent, what prevents that, and the reverse path check. */
 final class Output {
 
     /** Obstacles for which the kernel's stack finds the next hop's MAC and sends the packet. */
@@ -34,7 +34,10 @@ final class Output {
         return false;
     }
 
-    /** Whether this host's own reply to a peer's flow is on its way to that peer. No history gives this host a VIP. */
+    /**
+     * Whether a local server's reply on a replicated flow is being routed to the peer that owns the flow. This host
+     * never has a VIP in these tests.
+     */
     static boolean isLeftToPeer(Hook hook, Reading packet, Flow flow) {
         return hook == Hook.EGRESS
                 && flow.state == State.SHADOWED

@@ -7,7 +7,7 @@ import io.weir.packet.Setup;
 import io.weir.packet.Tables.Key;
 import io.weir.packet.Tables.State;
 
-/** What peers tell about the flows that they carry. */
+/** Models the flow reports of peers. */
 final class Peers {
 
     private final Memory memory;
@@ -17,8 +17,8 @@ final class Peers {
     }
 
     /**
-     * Whether a peer's flow has the same client port and target as another one, to another VIP: which of them a target's packet
-     * belongs to is not said anywhere.
+     * Whether a peer's flow shares its client port and target with a flow to another VIP. It is then unspecified which
+     * flow a target's packet belongs to.
      */
     boolean isAmbiguous(FlowRecord flow) {
         Flow told = flow(flow);
@@ -51,8 +51,8 @@ final class Peers {
     }
 
     /**
-     * Returns whether the peer's flow was stored. If this node has the same flow, it keeps it if it had packets recently or is the newer one; otherwise
-     * the flow becomes the peer's.
+     * Returns whether the peer's flow was stored. An identical local flow is kept if it had packets recently or is
+     * newer; otherwise the peer becomes its owner.
      */
     boolean putShadow(NodeId owner, FlowRecord told, Setup setup) {
         Flow flow = flow(told);
@@ -61,7 +61,7 @@ final class Peers {
         if (standing != null) {
             boolean same = standing.answer().equals(flow.answer());
             if (!same && !standing.owner.equals(owner) && memory.now - standing.created < age(told)) {
-                return false; // of two connections of a client's port, the later one is right
+                return false; // of two connections from one client port, the later one wins
             }
             if (same) {
                 standing.owner = owner;

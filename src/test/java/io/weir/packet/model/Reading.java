@@ -14,7 +14,7 @@ import io.weir.packet.Tables;
 /** A parsed frame, or the reason why the data path does not handle it. */
 final class Reading {
 
-    /** The data path reads no further into a packet. */
+    /** The maximum offset that the data path reads in a packet. */
     static final int DEEPEST = 1024;
 
     static final int MOST_EXTENSIONS = 6;

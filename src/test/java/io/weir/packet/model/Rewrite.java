@@ -3,11 +3,11 @@ package io.weir.packet.model;
 import io.weir.model.IpAddress;
 
 /**
- * What a flow makes of the packets of one direction.
+ * The translation of one direction of a flow.
  *
- * @param address the address that translation writes: the target's, or the VIP
- * @param reply whether they go from the target to the client
- * @param target the flow's target, which counts them
+ * @param address the address to write: the target's, or the VIP
+ * @param reply whether the packets go from the target to the client
+ * @param target the flow's target, for which the packets are counted
  */
 record Rewrite(IpAddress address, int port, boolean reply, int target) {
 

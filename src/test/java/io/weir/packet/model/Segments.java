@@ -5,7 +5,7 @@ import static io.weir.packet.Transport.FIN;
 import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.SYN;
 
-/** What the header of a TCP segment says. */
+/** Interprets TCP headers. */
 final class Segments {
 
     private Segments() {}

@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** The flow table. Where a flow stands matters only if the table has one bucket and its neighbours, and one family. */
+/** The flow table. A flow's position matters only if the table has just one group of buckets and one address family. */
 final class Table {
 
     private static final int NEIGHBOURS = 16;
@@ -65,7 +65,11 @@ final class Table {
         return now - flow.seen > Setup.jiffies(flow.key.protocol() == Transport.UDP ? Setup.UDP_SECONDS : ofTcp);
     }
 
-    /** Where a new flow can stand. @param loser the flow that gives way to it; null if there is room */
+    /**
+     * A slot for a new flow.
+     *
+     * @param loser the flow to evict; null if the slot is free
+     */
     record Place(int bucket, Flow loser) {}
 
     Optional<Place> place(Family family) {
@@ -100,7 +104,7 @@ final class Table {
         turn(flow);
     }
 
-    /** Others give way before this flow. */
+    /** Makes this flow the last to be evicted. */
     void turn(Flow flow) {
         flow.turn = flow.isIn(Flow.HALF_OPEN) ? ++turns : 0;
     }

@@ -64,7 +64,9 @@ final class Unconfirmed {
                 && (packet.tcpFlags & (SYN | RST)) == 0
                 && payload(packet) != 0) {
             half.another =
-                    true; // no data answer a SYN; no history has a direct connection that a bare ACK could belong to
+                    // a SYN is never answered with data, and the tests have no direct connection that a bare ACK could
+                    // belong to
+                    true;
             return null;
         }
         boolean confirms = concernsHandshake(packet, half) && answerConfirms(hook, side, packet, half);
@@ -154,7 +156,7 @@ final class Unconfirmed {
         return half.state == State.PICKED_UP || half.state == State.PICKED_UP_FIN;
     }
 
-    /** A packet that opens a flow, or does so again. */
+    /** Handles a packet that opens a flow, or a retransmission of it. */
     private Found begin(Setup.Listener listener, Reading packet) throws Refusal {
         Flow known = memory.table.ofClient(packet.key(), Flow.HALF_OPEN, memory.now);
         Choice.Result chosen = choice.choose(listener, packet);
@@ -162,7 +164,7 @@ final class Unconfirmed {
             if (known == null || isOpening(packet)) {
                 throw new Refusal(chosen.refused());
             }
-            return goOn(packet, memory.renewed(known), false); // datagrams that have their target keep it
+            return goOn(packet, memory.renewed(known), false); // an existing UDP flow keeps its target
         }
         if (known != null) {
             return resume(listener, packet, memory.renewed(known), chosen.target());
@@ -203,8 +205,8 @@ final class Unconfirmed {
     }
 
     /**
-     * The client sends its first packet again. Another target is chosen if this one takes no more, serves the client's port for
-     * another VIP, or has a connection of its own with it.
+     * Handles a retransmission of the client's first packet. Another target is chosen if the current one is
+     * unavailable, or already has a connection with the client's port, directly or through another VIP.
      */
     private Found resume(Setup.Listener listener, Reading packet, Flow half, int chosen) throws Refusal {
         boolean isSyn = packet.protocol == TCP;
@@ -228,7 +230,7 @@ final class Unconfirmed {
         return goOn(packet, half, false);
     }
 
-    /** Begins the flow with the next target that has none of the client's port; null if there is no such target. */
+    /** Restarts the flow with the next target that has no connection with the client's port; null if there is none. */
     private Flow elsewhere(Setup.Listener listener, Reading packet, Flow before) {
         State state = packet.protocol == UDP ? State.UDP_NEW : State.SYN_SENT;
         return choice.inTurn(listener, packet).stream()
@@ -266,9 +268,9 @@ final class Unconfirmed {
     }
 
     /**
-     * Confirms a flow by a packet. Returns whether that succeeded.
+     * Confirms a flow because of a packet, and returns whether that succeeded.
      *
-     * @throws Refusal if it is the client's, and its target's answers could not be told apart
+     * @throws Refusal if the packet is the client's, and the target's replies would be ambiguous
      */
     private boolean confirm(Reading packet, Flow flow, boolean byTarget) throws Refusal {
         State before = flow.state;

@@ -90,8 +90,8 @@ record Way(Reason obstacle, Side side, Mac next) {
     }
 
     /**
-     * Whether an address of a network is the host's own, or stands for all hosts (IPv4 broadcast) or for the routers (IPv6
-     * anycast, where the host forwards).
+     * Whether an address is the host's own, the IPv4 broadcast address, or the IPv6 subnet-router anycast address of a
+     * forwarding host.
      */
     private static boolean isOwn(IpAddress address) {
         if (address.family() == IpAddress.Family.V4) {
