@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# The package appends this to the completion that is made from the program's options. It adds the words that only the node knows.
+# The package appends this to the completion generated from the program's options. It adds names that come from the running node.
 
 # Prints the values of a field of "weir health", of all proxies or of one. Without the admin API's key it prints nothing.
 _weir_names() {

@@ -7,7 +7,7 @@ set -e
 peer=$1 shared=$2
 DEBIAN_FRONTEND=noninteractive apt-get install -y -q "$shared/weir.deb" keepalived
 
-# Both have the same key: the one that is there, or else that of the first one.
+# Both load balancers need the same key: the existing keyring, or else the one that the first of them creates.
 [ ! -e "$shared/keyring" ] || install -m 640 -g weir "$shared/keyring" /etc/weir/keyring
 weir setup --yes --shared --vip 192.0.2.80 --vip 2001:db8::80 --peer "$peer" --gateway 10.0.0.254 --gateway 2001:db8:1::fe \
     --target 10.0.0.1:80 --target 10.0.0.2:80 --target '[2001:db8:1::1]:80' --target '[2001:db8:1::2]:80'

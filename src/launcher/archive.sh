@@ -1,22 +1,22 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# Makes Java's archive of the classes that a node and its verbs load, for the source tree and for the package. Sourced by build.sh.
+# Makes Java's archive of the classes that a node and its commands load, for the source tree and for the package. Sourced by build.sh.
 #
 # It is made from lists of classes, so that one archive serves several runs.
 
 can_run_node() { ((EUID == 0)) && [[ $(stat -f -c %T /sys/fs/bpf 2>/dev/null) == bpf_fs ]]; }
 
-# Runs the program with a Java and a class path, and writes what it has loaded to target/archive.classes. Where no node can run, it
+# Runs the program with the given JDK and class path, and writes the loaded classes to target/archive.classes. Where no node can run, it
 # only checks and imports a file.
 record_classes() {
     local TRAINING NODE='' PINS=/sys/fs/bpf/weir-training-$$ status=1
     # The reload comes by SIGHUP, which nohup leaves ignored. Ctrl-C must also end a node in the background.
     local TRAINED=(env --default-signal=HUP --default-signal=INT "$1/bin/java" "${JVM_OPTIONS[@]}" -cp "$2")
-    TRAINING=$(mktemp -d) || return 1 # the tree may be another user's, and no place for a keyring
+    TRAINING=$(mktemp -d) || return 1 # the tree may be another user's, so keep the keyring elsewhere
     : >"$TARGET/training.log"
     write_training
     mount_bpffs
-    if record_verb check -c "$TRAINING/weir.edn" && record_verb import "$TRAINING/haproxy.cfg" &&
+    if record_command check -c "$TRAINING/weir.edn" && record_command import "$TRAINING/haproxy.cfg" &&
         { ! can_run_node || record_node; }; then
         sed '/^#/d; /source:/d; s/ id: [0-9]*$//' "$TRAINING"/*.classes | awk '!seen[$0]++' >"$TARGET/archive.classes" && status=0
     fi
@@ -24,8 +24,8 @@ record_classes() {
     return "$status"
 }
 
-# A Java, a class path, a list of classes, the file to write, and more options of Java. The heap is fixed, so that the bytes do
-# not depend on the memory of the host that builds.
+# Arguments: a JDK, a class path, a class list, the output file, and more JVM options. The heap size is fixed, so that the archive
+# does not depend on the memory of the build host.
 dump_archive() {
     "$1/bin/java" "${JVM_OPTIONS[@]}" -Xmx128m -Xshare:dump -XX:SharedClassListFile="$3" -XX:SharedArchiveFile="$4" \
         "${@:5}" -cp "$2" >"$TARGET/archive.log" 2>&1
@@ -42,13 +42,13 @@ write_training() {
 	EDN
 }
 
-# In the network of the node, while NODE is its process.
-record_verb() {
+# Runs a command and records its classes. If NODE is set, the command runs in that process's network namespace.
+record_command() {
     ${NODE:+nsenter --target "$NODE" --net} "${TRAINED[@]}" -XX:DumpLoadedClassList="$TRAINING/$1.classes" io.weir.Main "$@" \
         >>"$TARGET/training.log" 2>&1
 }
 
-# The life of a node, in a network namespace that nobody sees. It does not hold the lock of the build (9).
+# Starts, reloads and stops a node in a private network namespace. The node does not inherit the build lock (descriptor 9).
 record_node() {
     local status=0
     unshare --net sh -ec 'ip link add front type veth peer name back
@@ -57,11 +57,11 @@ record_node() {
         exec "$@"' - "${TRAINED[@]}" -XX:DumpLoadedClassList="$TRAINING/run.classes" io.weir.Main run -c "$TRAINING/weir.edn" \
         >>"$TARGET/training.log" 2>&1 9>&- &
     NODE=$!
-    await_trained_node && record_verb status && record_verb reload --pin-path "$PINS" || status=1
+    await_trained_node && record_command status && record_command reload --pin-path "$PINS" || status=1
     kill -TERM "$NODE" 2>/dev/null || true
     wait "$NODE" || true
     NODE=
-    record_verb detach --pin-path "$PINS" && return "$status"
+    record_command detach --pin-path "$PINS" && return "$status"
 }
 
 await_trained_node() {

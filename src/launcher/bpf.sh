@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Compiles the data path with clang, when a source is newer than the last time. Maven runs it, so that its jar is whole; build.sh
-# sources it.
+# Compiles the data path with clang if a source has changed. Maven runs this script so that its jar is complete, and build.sh sources it.
 #
 #   target/bpf/NAME.bpf.o         the data path; on the class path as /bpf/NAME.bpf.o
 #   target/bench-bpf/…            the benchmarks' own programs
@@ -20,13 +19,13 @@ compile_bpf() {
     mv "$stamp.new" "$stamp"
 }
 
-# What kernel and node share has no byte that is not named.
+# Structs that the data path and the node share must have no implicit padding.
 check_layouts() {
     printf '#include <linux/bpf.h>\n#include "abi/abi.h"\n' | bpf_clang -x c -fsyntax-only -Wpadded - ||
-        die "the headers in bpf/abi are not as they should be: clang's words are above"
+        die "the headers in bpf/abi do not compile without warnings; see clang's errors above"
 }
 
-# All sources at once: two of them take nearly all the time. A table for a switch would be one more map.
+# Compiles all sources in parallel, because two of them take nearly all the time. A jump table for a switch would need another map.
 compile_bpf_directory() {
     local from=$1 to=$2 source compiler sources=() failed=
     shift 2
@@ -39,14 +38,14 @@ compile_bpf_directory() {
     for compiler in "${!sources[@]}"; do
         wait "$compiler" || failed=${failed:-${sources[compiler]}}
     done
-    [[ -z $failed ]] || cat "$to/${failed##*/}.log" >&2 # a mistake in a header is said once
+    [[ -z $failed ]] || cat "$to/${failed##*/}.log" >&2 # print one log only: an error in a header appears in all of them
     rm -f "$to"/*.bpf.c.log
-    [[ -z $failed ]] || die "$failed does not compile; clang's words are above"
+    [[ -z $failed ]] || die "$failed does not compile; see clang's errors above"
 }
 
-# The machine's own include directory: linux/types.h wants asm/types.h, which clang does not look for with -target bpf. Objects name
-# their sources as seen from the tree, so that they are the same wherever it stands; there clang looks for the lines that it puts beside
-# the code for the verifier's text.
+# Adds the machine's include directory: linux/types.h needs asm/types.h, which clang does not find with -target bpf. Source paths are
+# relative to the tree, so that objects are identical wherever the tree is. clang also uses these paths to read the source lines that the
+# verifier prints.
 bpf_clang() {
     (cd "$ROOT" && "$(find_clang)" -target bpf -Wall -Wextra -Werror -I "$ROOT/bpf" -I "/usr/include/$(uname -m)-linux-gnu" \
         -ffile-prefix-map="$ROOT=." -fdebug-compilation-dir=. "$@")

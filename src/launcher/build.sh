@@ -1,24 +1,24 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# Builds the node with Maven, and the data path before it, when something is newer than the last build. Sourced by weir.
+# Builds the node with Maven, and the data path before it, if a source has changed. Sourced by weir.
 #
 #   target/weir.jar               the node; target/lib/ its libraries, in the order of target/classpath.runtime
-#   target/java.options           with what Java runs it, an option a line
-#   target/weir.jsa               its classes as the JVM likes to start with them, see archive.sh
+#   target/java.options           the JVM options, one per line
+#   target/weir.jsa               its class archive for a fast start, see archive.sh
 
 # shellcheck source=src/launcher/bpf.sh
 . "$(dirname "${BASH_SOURCE[0]}")/bpf.sh"
 # shellcheck source=src/launcher/archive.sh
 . "$(dirname "${BASH_SOURCE[0]}")/archive.sh"
 
-# The libraries are copies: Maven's own are in the home of whoever built, where nobody else may read.
+# The libraries are copies: Maven's repository is in the builder's home, which other users cannot read.
 runtime_class_path() {
     local jars
     mapfile -t jars < <(libraries)
     (IFS=:; echo "$TARGET/weir.jar:${jars[*]/#*\//$TARGET/lib/}")
 }
 
-# Maven's own, one a line.
+# The paths in Maven's repository, one per line.
 libraries() { tr : '\n' <"$TARGET/classpath.runtime"; }
 
 copy_libraries() {
@@ -31,25 +31,25 @@ copy_libraries() {
 
 test_class_path() { echo "$TARGET/test-classes:$TARGET/classes:$(<"$TARGET/classpath.test")"; }
 
-# Runs a function alone: two launchers of one tree never build at once.
+# Runs a function under a lock, so that two launchers of one tree never build at once.
 alone() {
     mkdir -p "$TARGET"
     [[ -w $TARGET ]] || die "cannot write $TARGET: it was built by another user; use sudo, or remove it"
     (
-        trap give_back EXIT # also when it fails
+        trap give_back EXIT # also on failure
         flock 9
         "$@"
     ) 9>"$TARGET/.lock"
 }
 
-# Whether anything that goes into a build is newer than the stamp. Directories count: a removed file changes its own.
+# Whether anything that goes into a build is newer than the stamp. Directories count: removing a file updates its directory.
 is_stale() {
     local stamp=$TARGET/$1 sources=("$ROOT/pom.xml" "$ROOT/bpf" "$ROOT/src/launcher" "$ROOT/.mvn" "$ROOT/cluster-config" "${@:2}")
     [[ ! -e $stamp || -n $(find "${sources[@]}" -newer "$stamp" -print -quit 2>/dev/null) ]]
 }
 
-# A function that is named runs beside the training, if there is one.
-# shellcheck disable=SC2120 # most callers name none
+# The optional argument is a function to run in parallel with the training.
+# shellcheck disable=SC2120 # most callers pass no argument
 build_program() {
     is_stale .built "$ROOT/src/main" "$ROOT/src/bench/bpf" || return 0
     need_packages "${BUILD_PACKAGES[@]}"
@@ -72,7 +72,7 @@ build_program_now() {
     wait "$beside"
 }
 
-# Maven copies resources anew, but leaves those that the sources no longer have. They would get into the jar and the package.
+# Maven does not remove resources that were deleted from the sources. They would end up in the jar and the package.
 forget_resources() { [[ ! -d $TARGET/classes ]] || find "$TARGET/classes" -type f ! -name '*.class' -delete; }
 
 build_everything() {
@@ -89,8 +89,8 @@ build_tests_now() {
     mv "$TARGET/.building-tests" "$TARGET/.built-tests"
 }
 
-# Under sudo the build belongs to who has the sources, so that the next one can go without. In a tree of root it stays root's, which
-# a service may run.
+# Under sudo, gives the build to the owner of the sources, so that the next build needs no sudo. In a tree that root owns, the build
+# stays root's, because a service may run it.
 give_back() {
     if ((EUID == 0)) && [[ -n ${SUDO_UID:-} && $(stat -c %u "$ROOT") == "$SUDO_UID" ]]; then
         chown -R "$SUDO_UID:${SUDO_GID:-$SUDO_UID}" "$TARGET"
@@ -102,7 +102,7 @@ maven() {
     mkdir -p "$TARGET"
     if ! (cd "$ROOT" && mvn -B -ntp -l "$log" "$@" >/dev/null 2>&1); then
         grep -E '^\[(ERROR|WARNING)\]|^    ' "$log" >&2 || tail -n 20 "$log" >&2
-        die "Maven could not do '$*': its words are above"
+        die "'mvn $*' failed; see the errors above"
     fi
 }
 
@@ -117,10 +117,10 @@ make_jar() {
 train() {
     rm -f "$TARGET"/weir{.jsa,.aot,-verbs.aot} # also those of earlier launchers
     if ! record_classes "$JAVA_HOME" "$(runtime_class_path)"; then
-        say "the node will start slower, because its training failed: $TARGET/training.log has its words"
+        say "the node will start slower, because its training failed: see $TARGET/training.log"
     elif dump_archive "$JAVA_HOME" "$(runtime_class_path)" "$TARGET/archive.classes" "$TARGET/weir.jsa.new" -XX:+AOTClassLinking; then
         mv -f "$TARGET"/weir.jsa{.new,}
     else
-        say "the node will start slower, because Java could not archive its classes: $TARGET/archive.log has its words"
+        say "the node will start slower, because Java could not archive its classes: see $TARGET/archive.log"
     fi
 }

@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 # Runs and counts the tests, and formats the sources. Sourced by weir.
 
-# Those with the tag "alone", which are all slow. Emulated cards need the processors that tests of races keep busy.
+# The tests with the tag "alone", which are all slow. Emulated NICs need the CPU time that race tests would take.
 TESTS_ALONE=CardsTest
 PROGRESS_SECONDS=30
 # Lines that only go to target/test.log: information, Maven's own stack traces, and its general advice.
@@ -15,7 +15,7 @@ run_tests() {
             --slow) excluded='' quick=0 ;;
             --quick) excluded=slow,kernel,lab,browser quick=1 ;;
             --seed)
-                [[ ${2:-} =~ ^-?[0-9]+$ ]] || die "test: --seed takes a number, as a random test says it when it fails"
+                [[ ${2:-} =~ ^-?[0-9]+$ ]] || die "test: --seed takes a number, which a random test prints when it fails"
                 arguments+=("-Dseed=$2")
                 shift ;;
             -*) die "test: unknown option '$1': it takes --quick, --slow, --seed N and names of test classes" ;;
@@ -51,7 +51,7 @@ maven_test() {
     (cd "$ROOT" && env --default-signal=HUP mvn -B -ntp -Dstyle.color=never test "$@") 2>&1 | tee -a "$TARGET/test.log" | show_progress
 }
 
-# Of several names, Maven runs those that it knows and says nothing of the others.
+# Checks the test names, because Maven silently ignores an unknown name if another one matches.
 require_tests() {
     local names=() known=() name class unknown=0
     IFS=, read -ra names <<<"$(IFS=,; echo "$*")"
@@ -81,7 +81,7 @@ any_matches() {
     return 1
 }
 
-# The three words with the fewest letters to change; one that holds the wanted one whole comes first.
+# Prints the three names with the smallest edit distance. Names that contain the wanted one come first.
 nearest() {
     local wanted=$1
     shift
@@ -161,7 +161,7 @@ summarise() {
     local passed=$((tests - failed - skipped))
     ((skipped == 0)) || list_skipped "${reports[@]}"
     if [[ ${CI:-} == true ]] && ((skipped > 0)); then
-        say "$skipped tests were skipped, which CI does not allow; what each lacked is above"
+        say "$skipped tests were skipped, which CI does not allow; the reasons are above"
         status=1
     fi
     if ((tests == 0)); then
@@ -189,7 +189,7 @@ list_skipped() {
     awk 'match($0, /<testcase name="[^"]*"/) { name = substr($0, RSTART + 16, RLENGTH - 17) }
          match($0, /<skipped( message="[^"]*")?/) {
             reason = substr($0, RSTART + 18, RLENGTH - 19)
-            print "weir: skipped " name ": " (reason == "" ? "it does not say why" : reason)
+            print "weir: skipped " name ": " (reason == "" ? "no reason given" : reason)
          }' "$@" >&2
 }
 
@@ -237,7 +237,7 @@ build_revision() {
 run_format() {
     need_packages "${BUILD_PACKAGES[@]}" "${FORMAT_PACKAGES[@]}"
     find_java
-    # shellcheck disable=SC2034 # maven reads it: a build may run meanwhile
+    # shellcheck disable=SC2034 # the function maven reads it; a parallel build needs the default log
     local sources=() MAVEN_LOG=format.log
     mapfile -t sources < <(find "$ROOT/bpf" "$ROOT/src/bench" "$ROOT/src/test/kernels" -name '*.[ch]' 2>/dev/null)
     if [[ ${1:-} == --check ]]; then

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# What the host must have: packages, a JDK, a mounted bpffs. Sourced by weir.
+# Installs what the host needs: packages, a JDK and a mounted bpffs. Sourced by weir.
 #
 # A package is written as its name, or as COMMAND=PACKAGE where any installation of the command will do.
 
@@ -27,7 +27,7 @@ is_offered() { [[ -n $(apt-cache madison "$1" 2>/dev/null) ]]; }
 # The versions of clang whose programs load on every supported kernel (src/test/kernels/load-on.sh), the best tested first.
 CLANG_VERSIONS=(19 20 21 22 18)
 
-# Prints the compiler for the data path. Kernels refuse what older ones make of it, and newer ones are not tried yet.
+# Prints the compiler for the data path. Kernels reject the code of older versions, and newer ones are not tested yet.
 find_clang() {
     local name version
     for name in "${CLANG_VERSIONS[@]/#/clang-}" clang; do
@@ -60,7 +60,7 @@ llvm_package() {
     echo "$1-${CLANG_VERSIONS[0]}"
 }
 
-# Prints the packages of the list that are missing, one a line.
+# Prints the missing packages of the list, one per line.
 missing_packages() {
     local entry
     for entry in "$@"; do
@@ -74,7 +74,7 @@ missing_packages() {
 }
 
 need_packages() {
-    command -v dpkg-query >/dev/null || return 0 # not a Debian: whoever lacks something will be told by its absence
+    command -v dpkg-query >/dev/null || return 0 # not Debian: a missing program will cause its own error
     local missing
     mapfile -t missing < <(missing_packages "$@")
     ((${#missing[@]})) || return 0
@@ -83,7 +83,7 @@ need_packages() {
     fi
     if ! compgen -G '/var/lib/apt/lists/*Packages*' >/dev/null; then
         update_package_lists
-        mapfile -t missing < <(missing_packages "$@") # what is offered decides between versions
+        mapfile -t missing < <(missing_packages "$@") # the new package lists can change which version is chosen
     fi
     say "installing ${missing[*]}"
     apt_install "${missing[@]}"
@@ -103,7 +103,7 @@ apt_install() {
         if ! apt_get_install "$@"; then
             allow_service_starts
             tail -n 5 "$(apt_log)" >&2
-            die "apt could not install $* (its words are above and in $(apt_log)): install them, then try again"
+            die "apt could not install $* (see the errors above and in $(apt_log)): install them, then try again"
         fi
     fi
     allow_service_starts
@@ -119,12 +119,12 @@ apt_get_install() {
     local status=0
     DEBIAN_FRONTEND=noninteractive apt-get -y -q --no-install-recommends -o DPkg::Lock::Timeout=300 \
         install "$@" >>"$(apt_log)" 2>&1 || status=$?
-    give_back # the directory of the log may be new
+    give_back # this may have created the log's directory
     return "$status"
 }
 
-# Debian starts a service when its package is installed, unless this file says no. One that is there already is the
-# administrator's, and stays.
+# Debian starts a service when its package is installed, unless this file forbids it. An existing file belongs to the administrator and is
+# kept.
 POLICY=/usr/sbin/policy-rc.d
 forbid_service_starts() {
     [[ ! -e $POLICY ]] || return 0
@@ -139,7 +139,7 @@ allow_service_starts() {
     fi
 }
 
-# Sets JAVA_HOME to a JDK 25 or newer; 25 itself goes first.
+# Sets JAVA_HOME to a JDK 25 or newer, and prefers 25.
 find_java() {
     local home
     for home in "${JAVA_HOME:-}" /usr/lib/jvm/*25* /usr/lib/jvm/* /opt/*jdk* "$TARGET/jdk"; do
@@ -165,7 +165,7 @@ find_java() {
         "/usr/lib/jvm, or set JAVA_HOME to one"
 }
 
-# Fetches a JDK for this tree alone from its vendor, or from a mirror of it (WEIR_JDK_MIRROR). The system stays as it is.
+# Downloads a JDK into this tree from its vendor or from a mirror (WEIR_JDK_MIRROR), without changing the system.
 fetch_java() {
     local vendor=${WEIR_JDK_MIRROR:-https://api.adoptium.net} processor asset sum link archive=$TARGET/jdk.tar.gz
     case $(uname -m) in
@@ -181,18 +181,18 @@ fetch_java() {
     link=$(sed -n 's/.*"link":"\([^"]*\)".*/\1/p' <<<"$asset")
     [[ -n $sum && -n $link ]] || return 1
     mkdir -p "$TARGET"
-    give_back # also if nothing comes
+    give_back # even if the download fails
     curl -fsSL -o "$archive" "$link" || return 1
     if ! sha256sum --check --status <<<"$sum  $archive"; then
         rm -f "$archive"
-        say "the archive is not the one that the vendor means: its sum is another"
+        say "the archive's checksum does not match the vendor's"
         return 1
     fi
     rm -rf "$TARGET"/jdk{,.new}
     mkdir "$TARGET/jdk.new"
     if ! tar -xzf "$archive" -C "$TARGET/jdk.new" --strip-components=1; then
         rm -rf "$archive" "$TARGET/jdk.new"
-        say "the JDK could not be unpacked: tar's words are above"
+        say "the JDK could not be unpacked: see tar's errors above"
         return 1
     fi
     mv "$TARGET/jdk.new" "$TARGET/jdk"
@@ -215,5 +215,5 @@ mount_bpffs() {
             say "what is pinned there ends with this mount namespace, and nobody else sees it: in a network namespace" \
                 "call weir with nsenter --net=/run/netns/NAME, not with ip netns exec"
         fi
-    fi # otherwise the program says what it lacks
+    fi # otherwise the program reports what is missing
 }

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# Lints the shell scripts and the dashboard's JavaScript; Java and C are the compilers' (build.sh). Sourced by weir.
+# Lints the shell scripts and the dashboard's JavaScript. The compilers check Java and C (build.sh). Sourced by weir.
 
-# npm keeps it in its own cache. The version is fixed because each one has other rules; biome.json adds to the recommended ones.
+# npm keeps biome in its own cache. The version is pinned because rules differ between versions; biome.json adds to the recommended rules.
 BIOME=@biomejs/biome@2.6.11
 
 run_lint() {
@@ -20,9 +20,9 @@ run_lint() {
             shell+=("$file")
         fi
     done <<<"$files"
-    shellcheck --external-sources "${shell[@]}" || die "lint: shellcheck found what is above"
-    biome --version >/dev/null || die "lint: npm could not get $BIOME; its words are above"
-    biome lint --error-on-warnings "${javascript[@]}" || die "lint: biome found what is above"
+    shellcheck --external-sources "${shell[@]}" || die "lint: shellcheck found the problems above"
+    biome --version >/dev/null || die "lint: npm could not get $BIOME; see the errors above"
+    biome lint --error-on-warnings "${javascript[@]}" || die "lint: biome found the problems above"
 }
 
 is_shell_script() {

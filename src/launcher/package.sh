@@ -1,19 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# Builds the Debian package: the node with a trimmed Java runtime of its own and an archive of its classes, and what stands in
-# packaging/. Sourced by weir. The same commit gives the same bytes with the same tools, wherever the tree stands: all times are the
-# commit's, and all lists are sorted.
+# Builds the Debian package: the node, a trimmed Java runtime, a class archive, and the files in packaging/. Sourced by weir. The build is
+# reproducible for the same commit and tools: all timestamps are those of the commit, and all lists are sorted.
 
 PACKAGING_PACKAGES=(strip=binutils git=git)
 
-# What the node uses of Java. jdk.crypto.ec: TLS; jdk.zipfs: the dashboard's files.
+# The Java modules that the node uses. jdk.crypto.ec is for TLS, and jdk.zipfs for the dashboard's files.
 JAVA_MODULES=java.base,java.logging,java.management,java.naming,java.xml,jdk.crypto.ec,jdk.management,jdk.net,jdk.unsupported,jdk.zipfs
 
-# Where the package has its Java, and its jars, which are the same on all processors.
+# Where the package installs its Java runtime and its architecture-independent jars.
 HOME_OF_PACKAGE=usr/lib/weir
 JARS_OF_PACKAGE=usr/share/weir/lib
 
-# What goes into the archive. It is kept with the sources because no two trainings are sure to load the same: timers and threads decide.
+# The list of archived classes. It is committed because timers and threads can make two training runs load different classes.
 ARCHIVED_CLASSES=packaging/archive.classes
 
 run_package() {
@@ -57,15 +56,15 @@ package_now() {
 
 mebibytes() { echo "$((($1 + 524288) / 1048576)) MiB"; }
 
-# What git says of the last commit; fails in a tree without git, also when that lies in a clone of something else. git has no need to
-# refuse the tree of another user: weir has looked whose it is.
+# Prints information about the last commit. Fails in a tree without git, even inside another repository. git may read another user's tree,
+# because weir has checked the owner already.
 last_commit() {
     GIT_CEILING_DIRECTORIES=$(dirname "$ROOT") git -c safe.directory='*' -C "$ROOT" log -1 --format="$1" 2>/dev/null
 }
 
 commit_time() { last_commit %ct || stat -c %Y "$ROOT/pom.xml"; }
 
-# A snapshot is older than the release it leads to, and younger than one of an earlier commit.
+# A snapshot version sorts before its release, and after the snapshots of earlier commits.
 package_version() {
     local version
     version=$(sed -n '0,/<version>/s/.*<version>\(.*\)<\/version>.*/\1/p' "$ROOT/pom.xml")
@@ -124,20 +123,21 @@ copy_surroundings() {
     gzip -9n "$root"/usr/share/man/man[58]/*
 }
 
-# The archive is made for the classes that starts and verbs have loaded, with the package's own Java. It is found again by the jars'
-# sizes and times, so these are set before. Its classes are not linked ahead as the source tree's are: that gives other bytes each time.
+# Archives the classes that the node and the commands loaded in training, with the package's own Java. The JVM validates the archive by the
+# jars' sizes and timestamps, so these are set first. Classes are not linked ahead of time as in the source tree, because that is not
+# reproducible.
 archive_classes() {
     local path
     path=$(packaged_class_path "$1")
-    # The archive names the jars as they are named here: without the place of the tree.
+    # The archive records the jar paths as given here, so they must not include the location of the tree.
     (cd "$1" && dump_archive "$HOME_OF_PACKAGE/runtime" "${path//"$1/"/}" "$ROOT/$ARCHIVED_CLASSES" "$HOME_OF_PACKAGE/weir.jsa") ||
-        die "Java could not archive its classes: $TARGET/archive.log has its words"
+        die "Java could not archive its classes: see $TARGET/archive.log"
 }
 
-# Also where the list is not renewed: it shows that the trimmed runtime has all that the program needs.
+# Train even if the list is not renewed, to prove that the trimmed runtime has everything the program needs.
 train_package() {
     record_classes "$1/$HOME_OF_PACKAGE/runtime" "$(packaged_class_path "$1")" ||
-        die "the package's program does not run: $TARGET/training.log has its words"
+        die "the package's program does not run: see $TARGET/training.log"
 }
 
 renew_archived_classes() {
@@ -145,11 +145,11 @@ renew_archived_classes() {
     say "wrote $ARCHIVED_CLASSES: commit it"
 }
 
-# Of the last training. Places in constant pools (@cp) move with each change of a class. A lambda for an interface of picocli, whose
-# class files are old, would keep all others that implement it out of the archive.
+# The classes of the last training run. Constant pool entries (@cp) are omitted because they move with each change of a class. So are
+# lambdas for picocli's interfaces: its class files are old, and one such lambda would keep all other implementations out of the archive.
 trained_classes() { grep -v -e '^@cp' -e '^@lambda-proxy.*)Lpicocli/' "$TARGET/archive.classes" | sort -u; }
 
-# Only a warning: what is not in the archive is loaded from the jars.
+# Only warns, because classes that are missing from the archive are loaded from the jars.
 warn_of_stale_classes() {
     local missing
     missing=$(trained_classes | comm -23 - "$ROOT/$ARCHIVED_CLASSES" | wc -l)
@@ -182,7 +182,7 @@ describe_package() {
     chmod -R u=rwX,go=rX "$root" # whatever the umask
 }
 
-# In KiB as Debian counts, which is the same on all file systems: a directory takes one.
+# The size in KiB by Debian's rule, which does not depend on the file system: a directory counts as 1.
 installed_size() {
     find "$1" -path "$1/DEBIAN" -prune -o -printf '%y %s\n' |
         awk '{ size += $1 == "f" ? int(($2 + 1023) / 1024) : 1 } END { print size }'

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Balances through the drivers of real cards: a load balancer in qemu, whose cards are as people have them, between clients and
-# backends in network namespaces. Prints for each arrangement, mode and family what came through and what the data path counted.
+# Tests real NIC drivers: a load balancer in qemu, with typical NIC arrangements, between clients and backends in network namespaces. For
+# each arrangement, mode and family, prints what arrived and what the data path counted.
 #
 #   cards.sh [--mode MODE]... [--arrangement NAME]... [--short] [KERNEL...]
 #   cards.sh --rates [KERNEL]      how fast, beside nftables, for ./weir bench cards: see cards/rates.sh
@@ -34,8 +34,8 @@ source "$HERE/cards/arrangements.sh"
 # shellcheck source-path=SCRIPTDIR source=cards/table.sh
 source "$HERE/cards/table.sh"
 
-# In namespaces of its own: labs do not meet, and the kernel takes everything away when the first process ends. That does, even
-# by SIGKILL, when this script does.
+# The lab runs in its own namespaces, so labs are isolated, and the kernel removes everything when the first process ends. That process ends
+# with this script, even after SIGKILL.
 run_lab() {
     # shellcheck disable=SC2016 # for the inner shell
     exec setpriv --pdeathsig KILL unshare --net --mount --pid --fork --mount-proc --kill-child \

@@ -1,6 +1,6 @@
 # shellcheck shell=dash
 # SPDX-License-Identifier: Apache-2.0
-# For a guest's first process: the modules it came with, and the files of the machine it runs on.
+# Functions for a guest's init process: load its modules, and mount the files of the host machine.
 
 load_modules() {
     while read -r module; do
@@ -8,7 +8,7 @@ load_modules() {
     done </modules/order
 }
 
-# The host's own files under /root, with room to write over them in memory: where Java and the tools are.
+# Mounts the host's files, including Java and the tools, under /root with a writable overlay in memory.
 enter_host() {
     mkdir -p /host /memory /root
     mount -t 9p -o ro,trans=virtio,version=9p2000.L,cache=loose,msize=524288 host /host

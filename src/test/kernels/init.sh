@@ -1,7 +1,7 @@
 #!/bin/busybox sh
 # shellcheck shell=dash
 # SPDX-License-Identifier: Apache-2.0
-# The guest's first process: the trials, then the tests if there are any, then off.
+# The guest's init process: runs the trials and any tests, then powers off.
 /bin/busybox --install -s /bin
 mkdir -p /proc /sys
 mount -t proc proc /proc

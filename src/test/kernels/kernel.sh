@@ -4,7 +4,7 @@
 # Sourced by load-on.sh and cards.sh, which have say, die, TARGET and the kernel's ARCHITECTURE as Debian calls it.
 #
 #   target/kernels/NAME/boot/vmlinuz-…     as the package NAME holds it
-#   target/kernels/NAME/lib/modules/…      with modules.dep, which only an installation makes
+#   target/kernels/NAME/lib/modules/…      with modules.dep, which the package does not contain
 
 # shellcheck disable=SC2034 # used by the others; entries as in host.sh, where TEST_PACKAGES has them too
 KERNEL_PACKAGES=(cpio=cpio depmod=kmod xz=xz-utils)
@@ -61,8 +61,8 @@ unpack_kernel() {
     depmod -b "$to" "$release"
 }
 
-# Puts modules and what they need into a guest's /modules, with their order. What a kernel has built in, or does not know,
-# is not there.
+# Puts modules and their dependencies into a guest's /modules, with their load order. Built-in and unknown modules are
+# skipped.
 #   install_modules KERNEL-DIRECTORY GUEST-ROOT MODULE...
 install_modules() {
     local modules guest=$2 module path
@@ -83,7 +83,7 @@ install_modules() {
     done
 }
 
-# A line of modules.dep names a module and then what it needs, the first needed last.
+# A line of modules.dep names a module and then its dependencies, in reverse load order.
 with_dependencies() {
     awk -v module="$1" '
         { name = $1; sub(/.*\//, "", name); sub(/\.ko.*/, "", name) }

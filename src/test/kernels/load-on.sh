@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Boots a kernel under qemu and runs the data path on it: does its verifier take the programs, do packets come out right?
+# Boots a kernel under qemu and runs the data path on it: checks that the verifier accepts the programs and that packets are forwarded.
 #
 #   load-on.sh [--clang=COMMAND]... [--test CLASS]... KERNEL...
 #
@@ -27,7 +27,7 @@ source "$ROOT/src/launcher/build.sh"
 # shellcheck source-path=SCRIPTDIR source=kernel.sh
 source "$HERE/kernel.sh"
 
-# The kernel's architecture, with what differs between them. A kernel is always emulated: slower than KVM, but the same everywhere.
+# Sets the kernel's architecture and the settings that depend on it. A kernel is always emulated: slower than KVM, but the same everywhere.
 choose_architecture() {
     if [[ -f $1 ]]; then
         ARCHITECTURE=$(dpkg --field "$1" Architecture)
@@ -61,8 +61,8 @@ need() {
         die "--test runs this machine's Java, which no kernel for $ARCHITECTURE can run"
 }
 
-# A guest is made of this machine's programs. For another architecture, they are fetched and unpacked by an apt that knows
-# nothing as installed: this machine's own lists and packages stay as they are.
+# A guest is made of this machine's programs. For another architecture, they are fetched and unpacked by an apt with its own
+# empty state, so this machine's package lists and packages do not change.
 prepare_sysroot() {
     local state=$WORK/apt-$ARCHITECTURE libgcc package
     SYSROOT=/
@@ -93,7 +93,7 @@ prepare_sysroot() {
     done
 }
 
-# Copies a program and the libraries it names into the guest.
+# Copies a program and its shared libraries into the guest.
 install_program() {
     local from=$1 to=$2 library
     install -D "$from" "$to"
@@ -132,7 +132,7 @@ build_guest() {
     local modules=(veth sch_ingress cls_bpf)
     cp -r "$WORK/objects" "$GUEST/objects"
     mkdir "$GUEST/lib"
-    ln -s lib "$GUEST/lib64" # where x86-64 looks for what loads the libraries
+    ln -s lib "$GUEST/lib64" # where x86-64 looks for the dynamic loader
     install_program "$KERNEL/guest" "$GUEST/guest"
     install_program "$SYSROOT/bin/ip" "$GUEST/sbin/ip"
     install_program "$SYSROOT/bin/busybox" "$GUEST/bin/busybox"
@@ -145,7 +145,7 @@ build_guest() {
     install_modules "$1" "$GUEST" "${modules[@]}"
 }
 
-# The shell's words for the guest, which sees this machine's files where they are here.
+# Prints the test command for the guest, which sees this machine's files at the same paths.
 test_command() {
     local class_path launcher
     find_java
@@ -160,7 +160,7 @@ test_command() {
         -Xmx300m -cp "$WORK/runner:$launcher:$class_path" RunTests "${tests[@]}"
 }
 
-# Everything the guest says, with the terminal's own signs removed.
+# Boots the guest and prints its output without terminal control sequences.
 boot() {
     timeout --kill-after=10 "$SECONDS_TO_RUN" "${MACHINE[@]}" -accel tcg -m 1024 -smp 1 -nographic -no-reboot -nic none \
         -virtfs local,path=/,mount_tag=host,security_model=none,readonly=on,multidevs=remap -kernel "$1" -initrd "$2" \
@@ -209,7 +209,7 @@ failed=0
 for asked in "$@"; do
     KERNEL=$(mktemp -d "$WORK/kernel.XXXXXX")
     touch "$KERNEL/said"
-    set +e # in a condition, the subshell would go on after an error
+    set +e # inside a condition, the subshell would continue after an error
     (
         set -e
         choose_architecture "$asked"

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# A download from a backend through the VIP that lasts over what is done meanwhile. Sourced after machines.sh, by a script that
-# has client, fail and SHARED.
+# A download from a backend through the VIP that stays open during other steps. Source it after machines.sh, from a script that defines
+# client, fail and SHARED.
 
 LARGE=128 # MB: far more than the sockets' buffers hold
 
-# Takes the machines that are backends; web without any.
+# Arguments: the backend machines; the default is web.
 # shellcheck disable=SC2120 # most callers name none
 download() {
     local backend
@@ -20,7 +20,7 @@ download() {
     await "the download has begun" is_sending
 }
 
-# Passes on 640 KB a second until downloaded asks for the rest.
+# Reads 640 KB per second until the function downloaded requests the rest.
 trickle() {
     while [[ -e $SHARED/slow ]]; do
         head -c 64K
@@ -36,7 +36,7 @@ is_sending() {
     done | awk '$2 > 0 { found = 1 } END { exit !found }'
 }
 
-# Takes what was done meanwhile, in words.
+# Argument: a description of the steps during the download.
 downloaded() {
     is_sending || fail "a download ended too early: $1"
     rm "$SHARED/slow"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Installs the package on a host where an earlier revision forwards, which was started from its source tree. A download goes on.
+# Installs the package on a host where an earlier revision runs from its source tree. A download must survive.
 #
 #   earlier.sh PACKAGE REVISION [SUITE]
 set -euo pipefail
@@ -33,7 +33,7 @@ boot lb 251
 in_machine lb ip address add 192.0.2.80/32 dev eth0
 in_machine lb ip address add 10.0.0.254/24 dev eth1
 
-# The earlier one runs on this host's files, in the machine's network and BPF file system.
+# The earlier revision runs from this host's files, in the machine's network namespace and BPF file system.
 cat >"$SHARED/old.edn" <<-EDN
 	{:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80}
 	            :default-target {:ip "10.0.0.1" :port 80}}]

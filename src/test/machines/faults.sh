@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # guides.sh reads the faults and their signs.
-# The network of the guides, and faults for its pair. Sourced after machines.sh. Each stage_… lets the client 192.0.2.9 meet its fault.
+# The guides' network, and faults for its pair. Sourced after machines.sh. Each stage_… function causes one fault for client 192.0.2.9.
 
 FAULTS=(no_route_back no_vip denied no_port differ)
-# What the first commands of "Find a fault" must say of each.
+# What the first commands of "Find a fault" must print for each fault.
 declare -A SIGNS=(
     [no_route_back]='192.0.2.9:.* 192.0.2.22:8080 +unanswered'
     [no_vip]='not at the VIP|192.0.2.22:80 +unanswered'

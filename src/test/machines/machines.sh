@@ -19,7 +19,7 @@ for command in debootstrap systemd-nspawn; do
     command -v "$command" >/dev/null || { echo "needs $command: apt-get install debootstrap systemd-container" >&2; exit 1; }
 done
 
-# The Debian that all machines start with. It is made once, in the directory of builds.
+# The Debian root file system of all machines. It is created once, in the build directory.
 debian_root() {
     local suite=$1 root=$2
     [[ -e $root/.complete ]] && return
@@ -27,7 +27,7 @@ debian_root() {
     mkdir -p "$root"
     debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus,iproute2,ca-certificates "$suite" "$root" >/dev/null
     cp /etc/resolv.conf "$root/etc/resolv.conf"
-    # What the package and the trials need, so that machines need no way out.
+    # Install what the package and the tests need, so that the machines need no internet access.
     chroot "$root" sh -ec 'DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends \
         libbpf1 zlib1g iputils-arping keepalived nginx-light curl; systemctl disable -q keepalived nginx; apt-get clean' >/dev/null
     touch "$root/.complete"
@@ -40,7 +40,7 @@ add_haproxy() {
 }
 
 network() {
-    # Not every file system can be the upper one of an overlay; memory can.
+    # Use tmpfs, because not every file system can be the upper layer of an overlay.
     mkdir -p "$MACHINES"
     mount -t tmpfs machines "$MACHINES"
     ip netns add "$SWITCH"
@@ -50,7 +50,7 @@ network() {
     ip -n "$SWITCH" link set backends up
 }
 
-# An interface of a machine at a switch.
+# Connects an interface of a machine to a switch.
 plug() {
     local name=$1 device=$2 bridge=$3
     shift 3
@@ -115,7 +115,7 @@ kill_machine() {
     leader=$(leader "$1") || true
     [[ -z $leader ]] || kill -KILL "$leader"
     await "$1 has ended" sh -c "! kill -0 $(<"$MACHINES/$1/pid") 2>/dev/null"
-    # A mount namespace that was made meanwhile would keep the file system, and the data path would forward on.
+    # A mount namespace created in the meantime would keep the file system alive, and the data path would keep forwarding.
     rm -rf "${MACHINES:?}/$1"/bpf/*/
     umount "$MACHINES/$1/bpf"
 }
@@ -144,7 +144,7 @@ clean_up() {
     rm -rf "$MACHINES"
 }
 
-# Writes a package with the same files and a later version. Two more arguments change one: a script for sed, and the file.
+# Writes a package with the same files and a later version. Optional arguments change one file: a sed script and the file's path.
 later_package() {
     local from=$1 to=$2 script=${3:-} file=${4:-} files
     files=$(mktemp -d)

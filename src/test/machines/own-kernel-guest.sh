@@ -6,7 +6,7 @@ set -euo pipefail
 export DEBIAN_FRONTEND=noninteractive
 trap 'echo "FAILED: $BASH_COMMAND"; journalctl --no-pager -n 40 -u weir -u keepalived' ERR
 
-# A namespace, this host's interface to it, and the first three numbers of their network.
+# Arguments: a namespace, this host's interface to it, and the first three octets of their network.
 connect() {
     ip netns add "$1"
     ip link add "$2" type veth peer name eth0 netns "$1"

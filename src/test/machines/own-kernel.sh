@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# The package on a Debian that runs its own kernel, in qemu. The other machines here have this host's, and so miss what differs: TC
-# without links before 6.6, modules that are loaded by need, Debian's settings. own-kernel-guest.sh is what is tried there.
+# Tests the package on a Debian with its own kernel, in qemu. The other machines use this host's kernel, and so do not cover TC without
+# links before 6.6, modules loaded on demand, or Debian's settings. own-kernel-guest.sh has the test steps.
 #
 #   own-kernel.sh PACKAGE [KERNEL [SUITE]]     KERNEL as for src/test/kernels/load-on.sh; 6.1 and bookworm
 set -euo pipefail

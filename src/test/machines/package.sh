@@ -23,7 +23,7 @@ serves_any() { client http://192.0.2.80/ || client 'http://[2001:db8::80]/'; }
 runs_from() { [[ $(lb sh -c 'readlink "/proc/$(systemctl show weir --value -p MainPID)/exe"') == "$1"/* ]]; }
 lb() { in_machine lb "$@"; }
 
-# How long the last start took until it was ready, and the memory that it takes.
+# Prints how long the last start took until the node was ready, and its memory use.
 measure() {
     local started active process
     started=$(lb systemctl show weir --value -p ExecMainStartTimestampMonotonic)
@@ -168,7 +168,7 @@ lb mv /etc/weir/weir.edn.dpkg-old /etc/weir/weir.edn
 lb dpkg --configure weir >"$SHARED/log" 2>&1 || fail "with weir.edn put back: $(tail -n 5 "$SHARED/log")"
 serves >/dev/null || fail "it does not serve with weir.edn put back"
 
-lb sh -c 'echo "{" >>/etc/weir/weir.edn' # the pin path must be found all the same
+lb sh -c 'echo "{" >>/etc/weir/weir.edn' # the pin path must be found despite the syntax error
 lb apt-get remove -y -q weir >"$SHARED/log" 2>&1 || fail "remove: $(tail -n 5 "$SHARED/log")"
 ! serves_any >/dev/null || fail "the data path is there after the package is gone"
 lb apt-get purge -y -q weir >"$SHARED/log" 2>&1 || fail "purge: $(tail -n 5 "$SHARED/log")"

@@ -10,8 +10,8 @@ set -euo pipefail
 PACKAGE=$1 ROUNDS=${2:-5} FILES=$(mktemp -d) NODE=
 trap '[[ -z $NODE ]] || kill "$NODE" 2>/dev/null; rm -rf "$FILES"' EXIT
 
-# Starts the node and stops it. Prints the milliseconds until it forwards, until it is ready and of the processors, and megabytes.
-# It forwards when the last interface is attached: the tables are written before.
+# Starts and stops the node. Prints the milliseconds until it forwards and until it is ready, its CPU milliseconds, and its megabytes. The
+# node forwards once the last interface is attached, because the tables are written first.
 start() {
     local began line said='' attached='' ready='' fields
     began=${EPOCHREALTIME/[.,]/}
@@ -34,7 +34,7 @@ start() {
 column() { cut -d ' ' -f "$1" "$FILES/rounds" | sort -n; }
 median() { column "$1" | sed -n "$((ROUNDS / 2 + 1))p"; }
 
-# A name, and the settings.
+# Arguments: a name and the settings.
 measure() {
     local round
     cat >"$FILES/weir.edn" <<-EDN

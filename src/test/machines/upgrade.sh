@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Upgrades both load balancers of a pair, the active one last, under many connections of which every byte is checked, and new ones.
-# Fails if one is lost. It needs the compiled benchmarks: ./weir bench --help builds them.
+# Upgrades both load balancers of a pair, the active one last, under many open connections and new ones. Checks every byte, and fails if a
+# connection is lost. It needs the compiled tests, which ./weir bench --help builds.
 #
 #   upgrade.sh PACKAGE [SUITE]     CONNECTIONS=10000 and RATE=1000 (new ones a second) can be set. The pair begins with the package
 #                                  EARLIER, as one with other tables; without it, with the same files under a lower version
@@ -17,9 +17,9 @@ JAVA_HOME=${JAVA_HOME:-$(compgen -G '/usr/lib/jvm/*25*' | head -n 1)}
 SERVER=
 trap '[[ -z $SERVER ]] || kill "$SERVER" || true; clean_up; rm -rf "$SHARED"' EXIT
 
-# A program of the benchmarks in a network namespace. It takes the place of the shell that calls it, which runs in the background.
-# It gets the processors before the machines do: a client that waits for one takes answered handshakes for refused ones. Where the
-# kernel shares them out by session (autogroup), only the session's niceness counts.
+# Runs a program of the failover rig in a network namespace. It replaces the calling shell, which runs in the background. It has a higher
+# priority than the machines, because a starved client would count answered handshakes as refused. With autogroup scheduling, only the
+# session's niceness counts.
 program() {
     exec setsid nice -n -10 sh -c '[ ! -e /proc/self/autogroup ] || echo -10 >/proc/self/autogroup; exec "$@"' - \
         nsenter --net="/run/netns/$PREFIX-$1" "$JAVA_HOME/bin/java" -Xmx512m -cp "$CLASSES" "io.weir.failover.$2" "${@:3}"
@@ -30,7 +30,7 @@ quietly_in() {
         { tail -n 20 "$SHARED/$1.log" >&2; exit 1; }
 }
 
-# Whether the service runs from the package's own files, in another process than this one.
+# Whether the service runs from the package's own files, with a different process id than the given one.
 runs_anew() {
     in_machine "$1" sh -ec 'now=$(systemctl show weir --value -p MainPID); [ "$now" != "$1" ]
         readlink "/proc/$now/exe" | grep -q ^/usr/lib/weir/; systemctl --quiet is-active weir' - "$2"
@@ -80,7 +80,7 @@ ask() {
 }
 ask hold "${CONNECTIONS:-10000}" >/dev/null
 ask open "${RATE:-1000}" >/dev/null
-sleep 3 # of new connections before the upgrade
+sleep 3 # let new connections run before the upgrade
 ask mark >/dev/null
 ask struck "$(date -u +%Y-%m-%dT%H:%M:%S.%NZ)" >/dev/null
 for lb in "${order[@]}"; do

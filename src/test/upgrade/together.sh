@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Lets a node of an earlier revision and one of this share connections: together.sh REVISION. The packets of established connections move
-# from the one to the other and back. Fails if a connection is lost. Needs root, git, openssl and python3.
+# Runs a node of an earlier revision and a node of this one in one cluster: together.sh REVISION. Established connections move from one node
+# to the other and back. Fails if a connection is lost. Needs root, git, openssl and python3.
 # If the earlier revision does not know full NAT, it must not receive such connections, and they must count as unprotected.
 set -euo pipefail
 
@@ -99,7 +99,7 @@ sed -i 's/^{:proxies \[/&{:name "full" :mode :full-nat :source-addresses ["10.77
     :default-target {:ip "10.77.2.9" :port 8080}}/' "${files[@]}"
 ip -n weirmix-client route add 192.0.2.81 via 192.0.2.2
 
-# Not by in_host: a function in the background is a shell, whose child would outlive the clean-up.
+# Do not use in_host: a background function is a subshell, whose child would outlive the cleanup.
 nsenter --net=/run/netns/weirmix-server python3 "$here/echo.py" 10.77.2.9 8080 &
 processes+=($!)
 for host in old new; do

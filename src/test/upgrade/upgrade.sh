@@ -12,8 +12,8 @@ pins=/sys/fs/bpf/weirupgrade
 work=$(mktemp -d)
 processes=()
 
-# Not 'ip netns exec', which mounts another /sys, without the BPF file system. No function: a process in the background must be
-# nsenter itself, so that it can be killed.
+# 'ip netns exec' would mount another /sys, without the BPF file system. This is not a function, because a background process must be
+# nsenter itself so that it can be killed.
 client=(nsenter --net=/run/netns/weirup-client)
 lb=(nsenter --net=/run/netns/weirup-lb)
 server=(nsenter --net=/run/netns/weirup-server)
@@ -96,7 +96,7 @@ await "ready:" "$work/old.log"
 talk=$!
 processes+=("$talk")
 await connected "$work/talk.log"
-sleep 3 # of traffic before the kill
+sleep 3 # let traffic run before the kill
 kill -9 "$former"
 wait "$former" 2>/dev/null || true
 "${lb[@]}" "$new/weir" run -c "$work/web.edn" >"$work/new.log" 2>&1 &

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# What people have, a row each: a name, what it is, and in what it differs from two plain cards. Sourced by cards.sh.
+# Typical NIC arrangements, one per row: a name, a description, and the differences from two plain NICs. Sourced by cards.sh.
 #
 #   clients=DEVICE backends=DEVICE   what the load balancer has towards them: a card, or vlan:, bond:, bridge: or macvlan: on
 #                                    top of one (a bond has two: bond:CARD+CARD). Cards are those of CARDS

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# The load balancer's side of the lab, in the guest: devices over the cards, weir over the devices. Runs what comes by the port
-# from lab.sh, one command a line, and answers each with its output and a last line "end-of-command STATUS".
+# The load balancer's side of the lab, in the guest: creates devices on the NICs and runs weir on them. Reads one command per line from
+# lab.sh, and answers each with its output and a last line "end-of-command STATUS".
 export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LANG=C.UTF-8
 # shellcheck source=/dev/null
 source /run/weir-lab # CARDS, WEIR (the checkout) and JAVA_HOME, from lab.sh
@@ -26,7 +26,7 @@ name_cards() {
     ip link set idle up
 }
 
-# What an arrangement left: every device but the cards, and all addresses.
+# Removes what an arrangement left: every device except the NICs, and all addresses.
 clear_devices() {
     local path card
     nft flush ruleset
@@ -40,7 +40,7 @@ clear_devices() {
     done
 }
 
-# Makes a device as an arrangement writes it, with all below; DEVICE is its name.
+# Creates a device of an arrangement and the devices below it. Sets DEVICE to its name.
 make_device() {
     local kind=${1%%:*} below=${1#*:} card
     case $1 in
@@ -97,7 +97,7 @@ arrange() {
     SERVER_NAME=${O[name]} MODE=${O[mode]} list_proxies "${O[address]}" "${O[expect]}" >"$PROXIES"
 }
 
-# Clients get their answers by another card than the one they come by.
+# Replies to clients leave by a different NIC than requests arrive on.
 return_by() { # CARD
     ip link set "$1" up
     ip address add 192.0.3.1/24 dev "$1"
@@ -126,7 +126,7 @@ list_proxies() { # ADDRESS EXPECT, with LISTENERS and the near IPv6 TARGET
             proxy near6 2001:db8::80 80 "$TARGET"
             proxy far4 192.0.2.80 81 10.9.9.2
             proxy far6 2001:db8::80 81 fd00:ffff::2 ;;
-        any-routing) proxy others '' 8080 10.0.0.99 fd00::99 ;; # nobody is there: who is sent to them gets no answer
+        any-routing) proxy others '' 8080 10.0.0.99 fd00::99 ;; # an unused address: clients that are sent there get no answer
         any-*)
             proxy near '' 80 10.0.0.2 fd00::2
             proxy far '' 81 10.9.9.2 fd00:ffff::2 ;;
@@ -150,8 +150,8 @@ java_program() {
     exec "$JAVA_HOME/bin/java" "${options[@]}" -XX:SharedArchiveFile="$WEIR/target/weir.jsa" -Xlog:aot=off -Xlog:cds=off io.weir.Main "$@"
 }
 
-# Has weir balance, and waits until it forwards. Says how it is attached, an interface a line, or why it refuses (status 1).
-# One process serves all arrangements by reload: emulated, a start takes a minute.
+# Configures weir and waits until it forwards. Prints each interface's attach mode, or the reason for a refusal (status 1). One process
+# serves all arrangements through reloads, because an emulated start takes a minute.
 balance() { # MODE [FILE-OF-PROXIES]
     local answer deadline=$((SECONDS + 180))
     echo "{:proxies [$(<"${2:-$PROXIES}")] :settings {:xdp-mode :$1 :on-stop :detach :admin-api {:enabled true}}}" >"$CONFIG"
@@ -167,7 +167,7 @@ balance() { # MODE [FILE-OF-PROXIES]
         (java_program run -c "$CONFIG") >"$LOG" 2>&1 &
         echo $! >/run/weir.pid
     fi
-    # Looked for in the log while it starts: a curl every moment would take the processor that the start needs.
+    # Poll the log during the start: repeated curl calls would take CPU time from it.
     until [[ $(<"$LOG") == *" ready: "* ]]; do
         if ! kill -0 "$(</run/weir.pid)" 2>/dev/null || ((SECONDS > deadline)); then
             tail -n 1 "$LOG"
@@ -196,8 +196,8 @@ rest() {
     balance tc /run/idle.edn >/dev/null
 }
 
-# Has one of the benchmark's contenders carry the clients' packets. What is still on the wire from the one before must not reach the
-# kernel as its own: a connection that it tracks without a translation keeps its port from being translated for half a minute.
+# Switches the clients' packets to one of the benchmark's contenders. Packets still in flight from the previous one must not reach
+# conntrack: a connection tracked without NAT blocks the translation of its port for half a minute.
 carry_by() { # native, tc, nftables, routing, or for direct server return dsr or ipvs
     ipvsadm --clear
     sysctl -qw net.ipv4.conf.all.accept_local=1 # direct answers have the VIP as their source, and this is their router
@@ -220,8 +220,8 @@ carry_by() { # native, tc, nftables, routing, or for direct server return dsr or
     nft flush ruleset
 }
 
-# Packets that left by a card in a second, and nanoseconds that the processor was busy for each. The kernel alone: weir's process
-# stands still meanwhile.
+# Prints the packets per second that left a NIC, and the CPU nanoseconds per packet. This measures only the kernel: weir's process is
+# suspended.
 carried() { # SECONDS CARD
     local from to
     kill -STOP "$(</run/weir.pid)"
@@ -235,7 +235,7 @@ carried() { # SECONDS CARD
         <<<"$from"$'\n'"$to"
 }
 
-# Packets so far, seconds since the start, and how many of these the processor had nothing to do.
+# Prints the packets so far, the uptime in seconds, and the idle seconds.
 sample() { # CARD
     local up idle
     read -r up idle </proc/uptime

@@ -1,7 +1,7 @@
 #!/bin/busybox sh
 # shellcheck shell=dash
 # SPDX-License-Identifier: Apache-2.0
-# The first process of a guest with cards: this machine's files, then whatever the lab asks for (see guest.sh).
+# The init process of a guest with NICs: mounts this machine's files, then runs the lab's commands (see guest.sh).
 /bin/busybox --install -s /bin
 mkdir -p /proc /sys
 mount -t proc proc /proc

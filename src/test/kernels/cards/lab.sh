@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# One kernel's turn: boots it with all cards, and takes the arrangements through the modes. Runs in network, mount and process
-# namespaces of its own (see cards.sh), so that labs do not meet, and nothing is left of one that is killed.
+# Tests one kernel: boots it with all NICs, and runs each arrangement in each mode. Runs in its own network, mount and PID namespaces (see
+# cards.sh), so that labs are isolated and a killed lab leaves nothing behind.
 #
 #   lab.sh DIRECTORY KERNEL-DIRECTORY BYTES MODES ARRANGEMENT...     prints a row of tab-separated cells for each mode and family
 set -euo pipefail
@@ -17,7 +17,7 @@ die() {
     say "$*"
     exit 2
 }
-LOST=3 # exit code where there is no guest any more
+LOST=3 # the exit code if the guest has died
 # shellcheck source-path=SCRIPTDIR source=../../../launcher/host.sh
 source "$ROOT/src/launcher/host.sh"
 # shellcheck source-path=SCRIPTDIR source=../kernel.sh
@@ -41,8 +41,8 @@ build_initramfs() {
     pack_initramfs "$root" >"$LAB/initramfs"
 }
 
-# Always emulated: the same everywhere, and all that matters here is which packets come out. Where rates are measured, a guest's
-# second is a number of instructions, whatever else this machine does.
+# Always emulate: that works everywhere, and only the resulting packets matter. For rate measurements, the guest's clock counts
+# instructions, so it does not depend on this machine's load.
 boot() {
     local devices=() number card device more processors=(-accel "tcg,thread=multi" -smp 2)
     [[ $MODES != rates ]] || processors=(-accel "tcg,thread=single" -icount shift=2 -smp 1)
@@ -64,7 +64,7 @@ boot() {
     (await_guest) || die "the guest does not start: $(tail -n 5 "$LAB/qemu" "$LAB/console")"
 }
 
-# Prints what the guest says until its command is over, and returns the command's status.
+# Prints the guest's output until its command ends, and returns the command's status.
 await_guest() {
     local part='' line deadline=$((SECONDS + GUEST_SECONDS))
     while ((SECONDS < deadline)); do
@@ -73,7 +73,7 @@ await_guest() {
             [[ $line != "end-of-command "* ]] || return "${line#* }"
             printf '%s\n' "$line"
         else
-            part+=$line # the time was over in the middle of a line
+            part+=$line # the read timed out in the middle of a line
             kill -0 "$QEMU" 2>/dev/null || exit "$LOST"
         fi
     done
@@ -86,7 +86,7 @@ in_guest() { # WORD...
     await_guest
 }
 
-# Fills O with an arrangement's options and what it leaves out, and CARDS_OF with the cards at each wire.
+# Fills O with an arrangement's options and their defaults, and CARDS_OF with the NICs on each wire.
 read_options() {
     local option side
     O=([listen]='' [beside]='' [return]='' [wire]=finished [clients-mtu]=1500 [backends-mtu]=1500 [address]=vip [target]=global
@@ -161,7 +161,7 @@ balancing() { # ARRANGEMENT MODE
     done
 }
 
-# What was counted between two looks, without what is always there.
+# Prints the counters that changed between two readings, without those that always change.
 counted() { # WRONG-CHECKSUMS
     (($1 == 0)) || printf '%s packets with a wrong checksum; ' "$1"
     awk 'NR == FNR { before[$1 $2] = $3; next }
@@ -169,7 +169,7 @@ counted() { # WRONG-CHECKSUMS
         "$LAB/before" "$LAB/after"
 }
 
-# Takes an arrangement through modes, and writes each down before its turn.
+# Runs an arrangement in each mode, and records each mode before it starts.
 try() { # ARRANGEMENT MODE...
     local option mode words=()
     for option in "${!O[@]}"; do
@@ -194,7 +194,7 @@ try() { # ARRANGEMENT MODE...
     done
 }
 
-# After an arrangement that ended before its time: a row that says so, and another guest for those that follow.
+# After an arrangement has aborted: prints a row for it, and boots a new guest for the remaining ones.
 replace_guest() { # ARRANGEMENT MODE STATUS
     local what="the lab ended with status $3" last
     [[ $2 != rates ]] || exit "$3"
@@ -211,7 +211,7 @@ replace_guest() { # ARRANGEMENT MODE STATUS
     boot
 }
 
-# For looking around: lines are run here, where all of the above is at hand (in_guest, on, ask, balancing).
+# For interactive debugging: runs input lines here, where the functions above are available (in_guest, on, ask, balancing).
 command_line() {
     local line
     while read -e -r -p 'cards> ' line; do
@@ -220,7 +220,7 @@ command_line() {
     exit
 }
 
-trap 'exit 130' INT TERM # the first process of a namespace has no other end by signals
+trap 'exit 130' INT TERM # the init process of a PID namespace ignores signals without a handler
 exec {ROWS}>&1 1>&2
 find_java
 "$JAVA_HOME/bin/javac" -d "$LAB/classes" "$HERE/Traffic.java"
@@ -234,7 +234,7 @@ for arrangement in "$@"; do
     read -ra modes <<<"$MODES"
     while ((${#modes[@]})); do
         lay_wires
-        set +e # in a condition, the subshell would go on after an error
+        set +e # inside a condition, the subshell would continue after an error
         (set -e && try "$arrangement" "${modes[@]}")
         status=$?
         set -e

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# How many packets a second the guest carries from one card to another, and what of its processors' time that takes: small UDP
-# packets of many flows, more than it can carry. Sourced by lab.sh. Prints: CONTENDER PACKETS-A-SECOND PROCESSOR-NANOSECONDS-A-PACKET
+# Measures how many packets per second the guest forwards between two NICs, and the CPU time for each. The load is more small UDP packets,
+# of many flows, than the guest can forward. Sourced by lab.sh. Prints: CONTENDER PACKETS-A-SECOND PROCESSOR-NANOSECONDS-A-PACKET
 
 ROUNDS=${ROUNDS:-5}
 FLOWS=1000
@@ -10,24 +10,24 @@ FIRST_PORT=10000
 
 measure_rates() {
     local round contender port=$FIRST_PORT
-    # What has a flood's length is counted at the load balancer, and ends before the server.
+    # Packets with the flood's length are counted at the load balancer, and dropped before the server.
     on backends nft "add table ip lab; add chain ip lab in { type filter hook prerouting priority -300; udp length $((8 + FLOOD_BYTES)) drop; }"
     for ((round = 0; round < ROUNDS; round++)); do
         for contender in native tc nftables routing dsr ipvs; do
             measure_rate "$contender" "$port" >&"$ROWS"
-            port=$((port + FLOWS)) # a port used again would meet what the guest's conntrack remembers of the turn before
+            port=$((port + FLOWS)) # a reused port would match the guest's conntrack entries from the previous round
         done
     done
 }
 
-# Of flows that are established: each asked, and was answered, before.
+# Measures established flows: each has had a request and a reply before.
 measure_rate() { # CONTENDER FIRST-PORT
     local address=192.0.2.80 port=80 flood tries
     [[ $1 != routing ]] || address=10.0.0.2 port=8080
     [[ $1 != dsr && $1 != ipvs ]] || port=8080
     in_guest carry_by "$1" >&2
     rm -f "$LAB/flood"
-    # By exec: what is killed must be the flood itself.
+    # Use exec, so that the kill reaches the flood process itself.
     (exec ip netns exec clients "$JAVA_HOME/bin/java" -cp "$LAB/classes" \
         Traffic flood "$address" "$port" "$FLOOD_BYTES" "$2" "$FLOWS") >"$LAB/flood" 2>&1 &
     flood=$!

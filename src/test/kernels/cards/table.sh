@@ -53,5 +53,5 @@ print_row() {
     printf '  %-8s %-3s %-15s%s %s\n' "$2" "$3" "$(modes_in "$4")" "$cells" "$reasons${10:-}"
 }
 
-# Of "eth0 native,eth1 native", each mode once.
+# Prints the distinct modes of a list such as "eth0 native,eth1 native".
 modes_in() { tr , '\n' <<<"$1" | sed 's/.* //' | awk '!seen[$0]++' | paste -sd +; }

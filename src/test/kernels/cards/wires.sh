@@ -10,8 +10,8 @@
 #   clients-far   198.51.100.2  2001:db8:ffff::2    behind the clients' router, whose link takes packets of 1,400 bytes
 #   backends-far  10.9.9.2      fd00:ffff::2        behind the backends' router, likewise
 #
-# A tap hands the guest's unfinished checksums to whoever receives the packet, who then believes any. Here the wire's end has no
-# offloads: the kernel finishes them on the way, and the receiver checks them as it would between machines.
+# A tap passes the guest's partial checksums to the receiver, which then accepts any checksum. So the wire's end has no offloads: the kernel
+# completes the checksums on the way, and the receiver verifies them as it would between machines.
 
 SIDES=(clients backends)
 HOSTS=(clients clients-far backends backends-far)
@@ -43,7 +43,7 @@ lay_wires() {
     [[ ${O[expect]} != silence ]] || mislead_clients
 }
 
-# A second wire to the clients: the load balancer answers by it.
+# A second wire to the clients, for the load balancer's replies.
 lay_return() {
     ip link add name e-return type veth peer name return netns clients
     ethtool -K e-return tx off gro off >/dev/null
@@ -56,7 +56,7 @@ lay_return() {
     ip -n clients address add 2001:db8:3::2/64 dev return nodad
 }
 
-# To clients, the VIPs have the MAC of a host that is not there: the wire floods what they send.
+# Clients resolve the VIPs to the MAC of a nonexistent host, so the bridge floods their frames.
 mislead_clients() {
     local vip
     for vip in 192.0.2.80 2001:db8::80; do
@@ -78,7 +78,7 @@ take_wires() {
     done
 }
 
-# Each host finds out anew what its paths carry: an ICMP error that never came would not be missed by one who knows.
+# Flush each host's path MTU cache, which would otherwise hide a missing ICMP error.
 forget_paths() {
     local host
     for host in "${HOSTS[@]}"; do

@@ -186,7 +186,7 @@ class LauncherTest {
         for (String linter : List.of("shellcheck", "biome")) {
             Ended ended = lint(tree, linter + "() { [[ $1 == --version ]]; }");
             assertThat(ended.status()).as(ended.output()).isEqualTo(1);
-            assertThat(ended.output()).endsWith("lint: " + linter + " found what is above\n");
+            assertThat(ended.output()).endsWith("lint: " + linter + " found the problems above\n");
         }
     }
 
