@@ -46,7 +46,7 @@
         <directory>src/main/resources</directory>
         <excludes><exclude>io/weir/version</exclude></excludes>
       </resource>
-      <!-- `weir setup` writes keepalived's file by the example. -->
+      <!-- `weir setup` uses the example as the template for keepalived.conf. -->
       <resource>
         <directory>cluster-config</directory>
         <includes><include>keepalived-lb-1.conf</include></includes>
@@ -131,11 +131,11 @@
           <compilerArgs>
             <arg>-Xlint:all</arg>
             <arg>-Werror</arg>
-            <!-- Else Java generates a class at run time for each form of joining strings. -->
+            <!-- Otherwise Java generates a class at run time for each string concatenation pattern. -->
             <arg>-XDstringConcat=inline</arg>
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
-            <!-- Its errors and nulls stop the build; its suggestions, which -Werror would make errors too, are left out. -->
+            <!-- Error Prone's errors and NullAway fail the build. Warnings are off, because -Werror would make them errors too. -->
             <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.weir -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.Spec,picocli.CommandLine.ParentCommand</arg>
           </compilerArgs>
           <annotationProcessorPaths>
@@ -163,12 +163,12 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.6.1</version>
         <configuration>
-          <!-- Labs wait for a third of their time, so three fill two processors. Every name on the host has the process's number in it. -->
+          <!-- Labs wait for a third of their time, so three forks fill two processors. Resource names contain the process id. -->
           <forkCount>3</forkCount>
-          <!-- The same order everywhere, in which the longest test, PackageTest, begins early. -->
+          <!-- A fixed order of classes and methods, in which the longest test, PackageTest, begins early. -->
           <runOrder>reversealphabetical</runOrder>
           <reuseForks>true</reuseForks>
-          <!-- The second compiler pays for itself only in the simulations, so it is given only the hottest methods. -->
+          <!-- The C2 compiler pays off only in the simulations, so it gets only the hottest methods. -->
           <argLine>
             --enable-native-access=ALL-UNNAMED -Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=${weir.tier}
             -XX:Tier4InvocationThreshold=200000 -XX:Tier4MinInvocationThreshold=20000 -XX:Tier4CompileThreshold=300000

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * Runs a program on one packet of a plan after the other. The header is restored each time, because a program under
- * BPF_PROG_TEST_RUN gets the packet it left behind; what that costs is measured with `nothing` and subtracted.
+ * Runs a program on each packet of a plan. The header is restored each time, because under BPF_PROG_TEST_RUN a program
+ * gets the packet as its last run left it. That overhead is measured with `nothing` and subtracted.
  */
 #include "plan.h"
 
@@ -42,7 +42,7 @@ int nothing(struct xdp_md *context)
 	return XDP_REDIRECT;
 }
 
-/* What time it is for the data path, in its unit. */
+/* Stores the data path's current time, in jiffies. */
 SEC("xdp.frags")
 int tell_time(struct xdp_md *context)
 {

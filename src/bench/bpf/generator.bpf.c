@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * Traffic: a source that BPF_PROG_TEST_RUN drives with live frames, a sink that counts, and the least a program between
- * the two can do.
+ * Traffic programs: a source that BPF_PROG_TEST_RUN drives with live frames, a sink that counts, and a minimal
+ * forwarder as a baseline.
  */
 #include <linux/if_ether.h>
 #include <linux/ip.h>
@@ -36,7 +36,7 @@ struct {
 	__type(value, __u32);
 } ways SEC(".maps");
 
-/* What is written of a frame of 60 bytes: up to the end of a UDP header and then some. */
+/* The number of words written in a 60-byte frame: a little more than the headers up to UDP. */
 #define GENERATED_WORDS 7
 
 /* The kernel recycles the pages of live frames without resetting them: the whole header is written for every packet. */
@@ -56,7 +56,7 @@ int generate(struct xdp_md *context)
 	return bpf_redirect(plan->interface, 0);
 }
 
-/* Neighbour discovery and the like go on; IPv4 is counted and dropped. */
+/* Counts and drops IPv4, and passes other traffic such as neighbour discovery. */
 SEC("xdp.frags")
 int sink(struct xdp_md *context)
 {

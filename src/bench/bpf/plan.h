@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Which packets a benchmark sends: one frame for one flow or many, or one and its answer in turn. */
+/* Describes the packets of a benchmark: one frame for one or many flows, optionally alternating with its reply. */
 #ifndef WEIR_BENCH_PLAN_H
 #define WEIR_BENCH_PLAN_H
 
@@ -10,7 +10,7 @@
 #define FRAME_WORDS 10
 #define FRAME_BYTES (8 * FRAME_WORDS)
 
-/* A flow's number becomes 14 bits of client port and the rest of client address. */
+/* The low 14 bits of a flow's number select the client port, and the other bits the client address. */
 #define PORT_BITS 14
 #define FIRST_CLIENT_PORT 1024
 
@@ -22,17 +22,17 @@ enum pick {
 
 struct plan {
 	__u64 frame[FRAME_WORDS];
-	__u64 answer[FRAME_WORDS]; /* of the same flow, after each frame */
+	__u64 answer[FRAME_WORDS]; /* a reply of the same flow, sent after each frame */
 	__u32 address_at; /* offset of the client's address, or of its last word */
 	__u32 port_at;   /* offset of the client's port */
 	__u32 answer_address_at; /* 0: frames without answers */
 	__u32 answer_port_at;
 	__u32 mask; /* flows - 1, a power of two - 1 */
 	__u32 pick; /* enum pick */
-	__u32 program;  /* driver: which one runs */
+	__u32 program;  /* driver: the program to run */
 	__u32 interface; /* generator: where frames leave */
 	__u32 client; /* last word of flow 0's client address, host order */
-	__u32 flow; /* of the last frame; with PLAN_ANSWERS its answer comes next */
+	__u32 flow; /* the flow of the last frame; with PLAN_ANSWERS its reply comes next */
 	__u64 random;
 	__u64 sequence;
 	__u64 failed;  /* packets that reached no program */
@@ -91,8 +91,8 @@ static __always_inline int plan_fill(struct plan *plan, const struct xdp_md *con
 }
 
 /*
- * Writes the header of the next frame, its first words (a constant, at least those up to the ports): what a program did to the
- * last one is gone. False: the packet is too short.
+ * Writes the first words of the next frame, which undoes a program's changes to the last one. The number of words must
+ * be a constant that covers the ports. Returns false if the packet is too short.
  */
 static __always_inline int plan_write(struct plan *plan, const struct xdp_md *context, __u32 words, __be32 *client)
 {

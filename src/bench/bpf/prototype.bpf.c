@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * The yardstick: the least a NAT load balancer can do. IPv4 without options, one LRU table with two entries a
- * connection made by its first packet, next hops taken from the entry for ever. No states, no expiry, no reasons, no
- * IPv6, no route lookup.
+ * The baseline: a minimal NAT load balancer. It handles IPv4 without options, and has one LRU table in which a
+ * connection's first packet creates two entries with fixed next hops. It has no states, expiry, drop reasons, IPv6 or
+ * route lookup.
  */
 #include <linux/if_ether.h>
 #include <linux/in.h>
@@ -15,7 +15,7 @@
 #define SECOND 1000000000ULL
 #define TCP_OPENS(flags) (((flags) & 0x12) == 0x02)
 #define TCP_ENDS 0x05
-/* A TTL one smaller, in the memory order of the word it is in. */
+/* The checksum difference for decrementing the TTL, in memory byte order. */
 #define TTL_DELTA 0xfffe
 
 static __always_inline __u32 fold(__u64 sum)
@@ -55,7 +55,10 @@ static __always_inline void fill(struct nat_entry *entry, __be32 from, __be16 fr
 	entry->seen = bpf_ktime_get_coarse_ns();
 }
 
-/* A flow not in the table: both entries, and the forward one in *forward. -1: not for us, -2: can't be served. */
+/*
+ * Creates both entries of a new flow, and copies the forward one to *forward. Returns -1 without a listener, and -2 if
+ * the flow cannot be served.
+ */
 static __noinline int open_flow(struct nat_key *key, struct nat_entry *forward)
 {
 	struct nat_vip vip;

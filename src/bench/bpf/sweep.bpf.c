@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * The data path's own expiry, a slice by each run instead of by a timer: the kernel counts the time of programs, not
- * that of timers.
+ * Runs the data path's expiry one slice per program run instead of from a timer, because the kernel accounts time only
+ * for programs.
  */
 #include "weir_expire.bpf.c"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * Works on the data path's own flow table: fills it, makes flows as old as they are under steady traffic, and measures what a lookup
- * alone costs, beside a table with two entries for each flow.
+ * Operates on the data path's flow table: fills it, ages flows as under steady traffic, and measures the cost of a
+ * lookup alone, compared to a table with two entries per flow.
  */
 /* This program calls nothing that needs a hook. */
 #pragma clang diagnostic ignored "-Wundefined-internal"
@@ -23,7 +23,7 @@ struct pair_entry {
 	__u64 words[8];
 };
 
-/* The prototype's; its size comes from there. */
+/* The prototype's table, which also determines the size. */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
 	__uint(max_entries, 1);
@@ -33,16 +33,16 @@ struct {
 
 struct walk {
 	struct flow_entry first; /* flow 0 */
-	struct flow_entry entry; /* the one in hand */
-	struct hop hop; /* to the clients */
+	struct flow_entry entry; /* the current entry */
+	struct hop hop; /* the next hop to the clients */
 	__u64 random;
 	__u64 sum; /* so that nothing is optimised away */
 	__u64 missed;
 	__u32 mask;
 	__u32 client;
 	__u32 hz;
-	__u32 next;    /* flow to add */
-	__u32 targets; /* that flows are added to in turn */
+	__u32 next;    /* the next flow to add */
+	__u32 targets; /* the number of targets, used in round robin */
 	__u32 pad;
 };
 
@@ -54,7 +54,7 @@ struct {
 	__type(value, struct walk);
 } walks SEC(".maps");
 
-/* Flows or lookups a run: the cost of a run itself is spread over them. */
+/* Flows or lookups per run, to amortize the cost of the run itself. */
 #define LOOKUPS 64
 
 static __always_inline struct walk *walk_find(void)
@@ -64,7 +64,7 @@ static __always_inline struct walk *walk_find(void)
 	return bpf_map_lookup_elem(&walks, &zero);
 }
 
-/* Puts the ends of a flow into the entry in hand. */
+/* Writes a flow's addresses and ports into the current entry. */
 static __always_inline void aim(struct walk *walk, __u32 number)
 {
 	struct flow_entry *entry = &walk->entry;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * client KIND NAME ADDRESS PORT CONNECTIONS MILLISECONDS: keeps so many handshakes under way in one thread, and prints what it
- * measured as JSON. A handshake lasts from connect() until the server's byte says that it is complete there too.
+ * client KIND NAME ADDRESS PORT CONNECTIONS MILLISECONDS: runs CONNECTIONS concurrent handshakes in one thread, and
+ * prints the results as JSON. A handshake lasts from connect() until the server confirms it with one byte.
  */
 #include "talk.h"
 #include <errno.h>
@@ -125,7 +125,7 @@ static void measure(int connections, double seconds)
 
 	handshakes = bytes = 0;
 	run(connections, began + seconds);
-	/* Those under way have cost work already, so they count; but one that stalls must not decide the rate. */
+	/* Pending handshakes have cost work already, so they count, but a stalled one must not determine the rate. */
 	run(0, now() + seconds / 5);
 	printf("{\"seconds\": %f, \"machineSeconds\": %f, \"handshakes\": %ld, \"bytes\": %ld, ", now() - began,
 	       machine_seconds() - worked, handshakes, bytes);
@@ -146,7 +146,7 @@ int main(int count, char **arguments)
 	context = kind < RECORDED ? context_new(kind, false) : NULL;
 	poll = epoll_create1(0);
 	flights_load();
-	/* The first one is not measured: it finds the neighbours, and gets the session. */
+	/* The first handshake is not measured: it resolves the neighbours and obtains the session. */
 	begin();
 	run(0, now() + PATIENCE);
 	require(handshakes == 1, "complete a first handshake");

@@ -7,7 +7,7 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
-/* A listener is watched as a talk that is no server's. */
+/* A listening socket is polled as a talk that is not marked as a server. */
 static void listen_on(const char *port, int poll)
 {
 	struct sockaddr_in address = address_of("0.0.0.0", port);

@@ -10,7 +10,7 @@
 #include <openssl/ssl.h>
 #include <stdbool.h>
 
-#define FLIGHTS 3 /* of a TLS 1.3 handshake: the client's, the server's, the client's */
+#define FLIGHTS 3 /* in a TLS 1.3 handshake: client, server, client */
 #define FLIGHT_ROOM 8192
 #define CHUNK (128 * 1024)
 #define EVENTS 128
@@ -24,10 +24,10 @@ struct talk {
 	bool is_server;
 	bool has_shaken;
 	SSL *tls;   /* NULL: the flights are recorded ones */
-	int flight; /* the one under way */
-	size_t at;  /* bytes of it that have passed */
+	int flight; /* the current flight */
+	size_t at;  /* the bytes of that flight transferred so far */
 	double began;
-	long received; /* after the handshake */
+	long received; /* bytes received after the handshake */
 };
 
 void require(bool holds, const char *what);

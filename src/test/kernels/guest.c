@@ -69,7 +69,7 @@ int program_of(const char *name)
 	return program ? bpf_program__fd(program) : -1;
 }
 
-/* The end of the verifier's log, where it says what it did not like. */
+/* Prints the end of the verifier's log, which has the reason for the rejection. */
 static void print_log_end(void)
 {
 	char *at = log_text + strlen(log_text);
@@ -79,7 +79,7 @@ static void print_log_end(void)
 	printf("%s\n", at);
 }
 
-/* One object at a time; each takes the maps of an earlier one that has them. */
+/* Opens an object, which reuses the maps of objects opened before. */
 static struct bpf_object *open_object(const char *directory, const char *name)
 {
 	struct bpf_object *object;
@@ -196,7 +196,7 @@ static void attach(int interface, int peer)
 {
 	LIBBPF_OPTS(bpf_link_create_opts, no_options);
 
-	/* Native first: it is what lets a test run say that a packet came in by the interface. */
+	/* Attach natively first, because only then can a test run name this interface as the ingress. */
 	check(!bpf_xdp_attach(interface, program_of("weir_xdp"), XDP_FLAGS_DRV_MODE, NULL), "attach: weir_xdp, native");
 	check(!bpf_xdp_attach(peer, program_of("weir_xdp"), XDP_FLAGS_SKB_MODE, NULL), "attach: weir_xdp, generic");
 	check(bpf_link_create(program_of("weir_xdp"), if_nametoindex("lo"), BPF_XDP, &no_options) >= 0,
@@ -210,7 +210,7 @@ static void attach(int interface, int peer)
 		printf("-- no TCX before 6.6: the node takes clsact\n");
 }
 
-/* Lets every flow be over its time, starts the timer, and awaits that none is left. */
+/* Makes every flow time out, starts the timer, and waits until no flow is left. */
 static void expire(int flows)
 {
 	unsigned char frame[64] = { 0 };

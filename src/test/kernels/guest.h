@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the two halves of the guest's program share. */
+/* Declarations shared by guest.c and packets.c. */
 #ifndef WEIR_GUEST_H
 #define WEIR_GUEST_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Runs handshakes through the programs: what comes out must be addressed, routed and summed as it ought to be. */
+/* Runs handshakes through the programs, and checks the addresses, routing and checksums of the output. */
 #include <arpa/inet.h>
 #include <linux/if_ether.h>
 #include <linux/in.h>
@@ -14,11 +14,11 @@
 #include <bpf/libbpf.h>
 #include "guest.h"
 
-#define BUCKETS 256 /* of the flow table that are used */
+#define BUCKETS 256 /* the number of flow table buckets in use */
 #define SLOTS_IN_WORD 4 /* as in bpf/abi/config_maps.h */
 #define LISTENER_PORT 80
 #define TARGET_PORT 8080
-#define CLIENT "\x02\0\0\0\0\x02" /* the neighbours' MACs end as their addresses do */
+#define CLIENT "\x02\0\0\0\0\x02" /* a neighbour's MAC ends with the same number as its IP address */
 #define TARGET "\x02\0\0\0\0\x03"
 
 enum tcp_flag {
@@ -60,7 +60,7 @@ static __u32 network_size(int family)
 	return family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);
 }
 
-/* Of the TCP segment with its pseudo header: 0xffff when the checksum in it is right. */
+/* The sum of the TCP segment and its pseudo header; 0xffff if the segment's checksum is valid. */
 static __u32 segment_sum(const struct frame *frame, int family)
 {
 	const unsigned char *ip = frame->bytes + ETH_HLEN;
@@ -185,7 +185,7 @@ static bool connect_through(const char *there, const char *back, int family, int
 	step(back, interface, family, segment(family, target, client, SYN | ACK, 500, 101), reply, client_mac,
 	     "SYN-ACK");
 	step(there, interface, family, segment(family, client, vip, ACK, 101, 501), forward, TARGET, "ACK");
-	if (!strcmp(back, "weir_xdp")) /* leaves a way that is not known yet to weir_ingress */
+	if (!strcmp(back, "weir_xdp")) /* XDP leaves an unknown next hop to weir_ingress */
 		step("weir_ingress", interface, family, segment(family, target, client, ACK, 501, 101), reply,
 		     client_mac, "first answer");
 	step(back, interface, family, segment(family, target, client, ACK, 501, 101), reply, client_mac, "answer");

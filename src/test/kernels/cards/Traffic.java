@@ -165,7 +165,10 @@ final class Traffic {
         }
     }
 
-    /** Asks again as UDP's users do: what is larger than the path's MTU is lost once each way, and tells the sender so. */
+    /**
+     * Retries as UDP applications do: a datagram above the path MTU is lost once in each direction before the sender
+     * learns the MTU.
+     */
     private static String datagram(InetSocketAddress server) {
         byte[] bytes = bytes(DATAGRAM);
         String wrong = "";
@@ -208,7 +211,7 @@ final class Traffic {
         }
     }
 
-    /** Asks until there is an answer, as UDP's users do. */
+    /** Retries until there is an answer, as UDP applications do. */
     private static void greet(DatagramSocket socket) throws IOException {
         byte[] hello = new byte[4];
         socket.setSoTimeout(PATIENCE_MS / DATAGRAM_TRIES);
@@ -280,7 +283,7 @@ final class Traffic {
                 new DataOutputStream(socket.getOutputStream()).writeInt(mismatch);
             }
             socket.shutdownOutput();
-            from.readAllBytes(); // a close with something unread would be a reset
+            from.readAllBytes(); // closing with unread data would send a reset
         } catch (IOException failed) {
             System.err.println("TCP: " + failed);
         }

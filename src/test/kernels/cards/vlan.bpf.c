@@ -18,7 +18,7 @@ SEC("pop")
 int take_tag(struct __sk_buff *skb)
 {
 	if (!skb->vlan_present || (skb->vlan_tci & VLAN_ID_MASK) != VLAN)
-		return TC_ACT_SHOT; /* of another network */
+		return TC_ACT_SHOT; /* belongs to another VLAN */
 	return bpf_skb_vlan_pop(skb) ? TC_ACT_SHOT : TC_ACT_OK;
 }
 

@@ -34,8 +34,7 @@ public final class Host {
         try {
             Host host = new Host(namespace, role, lab, NetworkNamespace.run(path(namespace), Host::threadHere));
             // During duplicate address detection, a link-local address cannot be used for neighbour discovery, and
-            // packets are
-            // lost for a second.
+            // packets are lost for a second.
             host.run("sysctl -qw net.ipv6.conf.all.accept_dad=0 net.ipv6.conf.default.accept_dad=0");
             return host;
         } catch (Exception failed) {

@@ -186,8 +186,7 @@ final class UdpRows {
                 .with(((Transport.Udp) translated.transport()).withData(new byte[2]))
                 .transportBytes();
         // The checksum of the packet with zeros as data. With this checksum as data, the sum is all ones, and its
-        // complement is
-        // zero.
+        // complement is zero.
         byte[] data = {bytes[6], bytes[7]};
         Packet chosen = packet.with(udp.withData(data));
         assertThat(translated
