@@ -51,7 +51,7 @@ final class ManualTest {
 
     @Test
     void the_files_that_the_architecture_names_exist() throws IOException {
-        String architecture = text(Path.of("docs/architecture.md"));
+        String architecture = text(Path.of("docs/architecture.md")) + text(Path.of("docs/data-path.md"));
         List<Path> files = Stream.concat(
                         CLASS.matcher(architecture)
                                 .results()

@@ -24,7 +24,7 @@ import java.util.TreeMap;
  */
 final class GroupNumbers {
 
-    /** The group map (bpf/abi/maps.h) has two entries for each group. */
+    /** The group map (bpf/abi/config_maps.h) has two entries for each group. */
     static final int CAPACITY = 32_768;
 
     private final SharedMap.Edit<GroupKind, Integer> numbers;

@@ -38,7 +38,7 @@ import java.util.stream.Stream;
  */
 record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
 
-    /** The capacities of the service and route maps (bpf/abi/maps.h). */
+    /** The capacities of the service and route maps (bpf/abi/config_maps.h). */
     private static final int SERVICES = Listen.MAX_LISTENERS;
 
     private static final int ROUTES = 262_144;

@@ -7,7 +7,7 @@ import java.util.OptionalInt;
 /** Allocates parts of the slots array, first fit. */
 final class SliceSpace {
 
-    /** The capacity of the slots map (bpf/abi/maps.h). */
+    /** The capacity of the slots map (bpf/abi/config_maps.h). */
     static final int CAPACITY = 4_194_304;
 
     /** The space that tables of any size may use. The rest is reserved for small tables. */

@@ -14,7 +14,7 @@ import java.util.Set;
 /** Assigns and frees the indices of targets, during one plan. */
 final class TargetNumbers {
 
-    /** The capacity of the target map (bpf/abi/maps.h). */
+    /** The capacity of the target map (bpf/abi/config_maps.h). */
     static final int CAPACITY = 16_384;
 
     private final SharedMap.Edit<Endpoint, TargetId> targets;
