@@ -14,8 +14,6 @@ public final class HttpError extends RuntimeException {
     private final transient Map<String, String> headers;
 
     /**
-     * One validation error.
-     *
      * @param path the location of the value in the body, such as {@code default-target[1].weight}; empty for the whole
      *     body
      */
@@ -25,8 +23,6 @@ public final class HttpError extends RuntimeException {
     public record ErrorView(String error, String code, List<Detail> details) {}
 
     /**
-     * Creates an error response.
-     *
      * @param status the HTTP status
      * @param code a machine-readable code in kebab-case
      * @param message one line that states what failed, where, and what to do

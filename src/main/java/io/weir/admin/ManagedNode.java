@@ -132,11 +132,7 @@ public record ManagedNode(
         Outcome sent(Object tree, boolean dry);
     }
 
-    /**
-     * The result of a reload.
-     *
-     * @param message a one-line summary
-     */
+    /** @param message a one-line summary */
     public record Outcome(String message, List<Change> changes) {
 
         public Outcome {

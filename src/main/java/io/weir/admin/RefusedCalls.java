@@ -23,7 +23,6 @@ public final class RefusedCalls {
     private static final Logger LOG = LoggerFactory.getLogger(RefusedCalls.class);
     private static final Duration PAUSE = Duration.ofSeconds(5);
 
-    /** Why a request was refused. */
     public enum Reason {
         /** Not logged, because a browser's first request never has a key. */
         NO_KEY(""),
@@ -58,8 +57,6 @@ public final class RefusedCalls {
     }
 
     /**
-     * For tests.
-     *
      * @param nanos the clock, in nanoseconds
      * @param log receives each log line
      */

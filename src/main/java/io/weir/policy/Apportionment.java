@@ -15,9 +15,9 @@ final class Apportionment {
      * @param whole the number to split, which is the sum of the results
      */
     static int[] of(int[] weights, int whole) {
-        long sum = sum(weights);
-        if (sum == 0) {
-            throw new IllegalArgumentException("all weights are zero");
+        long sum = IntStream.of(weights).asLongStream().sum();
+        if (sum == 0 || IntStream.of(weights).anyMatch(weight -> weight < 0)) {
+            throw new IllegalArgumentException("weights must not be negative or all zero");
         }
         int[] shares = new int[weights.length];
         long[] remainders = new long[weights.length];
@@ -36,16 +36,5 @@ final class Apportionment {
                 .limit(left)
                 .forEach(i -> shares[i]++);
         return shares;
-    }
-
-    private static long sum(int[] weights) {
-        long sum = 0;
-        for (int weight : weights) {
-            if (weight < 0) {
-                throw new IllegalArgumentException("a weight must not be negative: " + weight);
-            }
-            sum += weight;
-        }
-        return sum;
     }
 }

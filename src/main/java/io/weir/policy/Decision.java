@@ -25,7 +25,6 @@ public sealed interface Decision {
 
     record Undrained(ProxyTarget target) implements Decision {}
 
-    /** The kind of the resulting fact. */
     default SharedFact.Kind kind() {
         return switch (this) {
             case Checked _, Unchecked _ -> SharedFact.Kind.HEALTH;

@@ -41,7 +41,6 @@ public record ErrorWindow(List<Bucket> buckets) {
                 .toList());
     }
 
-    /** The sum of all samples. */
     public Sample total() {
         return buckets.stream().map(Bucket::sample).reduce(Sample.NONE, Sample::plus);
     }

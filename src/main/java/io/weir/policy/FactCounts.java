@@ -28,7 +28,6 @@ public record FactCounts(
         long noRoom,
         long gossipLost) {
 
-    /** All counters at zero. */
     public static final FactCounts NONE = new FactCounts(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
 
     public FactCounts withGossipLost(long lost) {

@@ -30,13 +30,11 @@ public record HealthTrack(HealthCheck check, Status status, int successes, int f
         UNHEALTHY
     }
 
-    /** The state before the first check. */
     public static HealthTrack of(HealthCheck check) {
         Status status = check.type() == HealthCheck.Type.NONE ? Status.HEALTHY : Status.UNKNOWN;
         return new HealthTrack(check, status, 0, 0, OptionalLong.empty());
     }
 
-    /** The state after another check. */
     public HealthTrack after(boolean success, long now) {
         if (check.type() == HealthCheck.Type.NONE) {
             return this;

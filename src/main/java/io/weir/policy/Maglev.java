@@ -25,8 +25,6 @@ public final class Maglev {
     private Maglev() {}
 
     /**
-     * Fills a table.
-     *
      * @param targets distinct targets in any order
      * @param weights the relative weight of each target; 0 for no slot; not all 0
      * @param size the number of slots: 1 or a prime
@@ -80,7 +78,6 @@ public final class Maglev {
         return filling.take(quotas, order);
     }
 
-    /** The table while it is being filled. */
     private static final class Filling {
         private final int size;
         private final int[] next;

@@ -11,7 +11,6 @@ import java.util.Optional;
  */
 public sealed interface SharedFact {
 
-    /** What a fact is about. */
     enum Kind {
         HEALTH,
         CIRCUIT,

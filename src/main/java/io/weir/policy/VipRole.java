@@ -71,7 +71,6 @@ public sealed interface VipRole {
         return Transition.to(next, "was " + word());
     }
 
-    /** The role in lower case. */
     default String word() {
         return getClass().getSimpleName().toLowerCase(Locale.ROOT);
     }

@@ -19,7 +19,6 @@ public final class Weights {
 
     private Weights() {}
 
-    /** The reason for an effective weight. */
     public sealed interface Reason {
 
         /** A human-readable reason, without a full stop. */

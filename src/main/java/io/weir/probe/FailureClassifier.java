@@ -2,7 +2,6 @@ package io.weir.probe;
 
 import io.weir.probe.CheckConnection.NoInterfaceException;
 import io.weir.probe.CheckConnection.Phase;
-import io.weir.probe.HttpHead.MalformedException;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.BindException;
@@ -86,7 +85,7 @@ final class FailureClassifier {
         return switch (failure) {
             case NoInterfaceException _ -> CheckError.NO_INTERFACE;
             case PortUnreachableException _ -> CheckError.CONNECTION_REFUSED;
-            case MalformedException _, SendExpect.UnexpectedException _ -> CheckError.BAD_RESPONSE;
+            case SendExpect.UnexpectedException _ -> CheckError.BAD_RESPONSE;
             case NoRouteToHostException _ -> CheckError.NO_ROUTE;
             case ConnectException _ when text.contains("timed out") -> CheckError.TIMEOUT;
             case ConnectException _ -> CheckError.CONNECTION_REFUSED;

@@ -203,7 +203,6 @@ public final class HealthProber implements AutoCloseable {
                 .ifPresent(entry -> callSink(() -> sink.changed(target, entry.track)))));
     }
 
-    /** The present state of all targets. */
     public Map<ProxyTarget, Standing> standings() {
         return runner.locked(() -> {
             Map<ProxyTarget, Standing> all = new TreeMap<>();

@@ -1,5 +1,6 @@
 package io.weir.probe;
 
+import io.weir.probe.SendExpect.UnexpectedException;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.FilterInputStream;
@@ -39,7 +40,7 @@ final class HttpHead {
      *
      * @param in the stream, which is read in blocks, so part of the body may be consumed
      * @throws EOFException if the stream ends early
-     * @throws MalformedException if the response is not HTTP/1, or its header is longer than {@link #MAX_BYTES}
+     * @throws UnexpectedException if the response is not HTTP/1, or its header is longer than {@link #MAX_BYTES}
      */
     static HttpHead read(InputStream in) throws IOException {
         HttpHead head = new HttpHead(in);
@@ -92,10 +93,10 @@ final class HttpHead {
         }
     }
 
-    private static int statusOf(String line) throws MalformedException {
+    private static int statusOf(String line) throws UnexpectedException {
         Matcher matcher = STATUS_LINE.matcher(line);
         if (!matcher.matches()) {
-            throw new MalformedException("the answer is not HTTP");
+            throw new UnexpectedException("the answer is not HTTP");
         }
         return Integer.parseInt(matcher.group(1));
     }
@@ -129,22 +130,13 @@ final class HttpHead {
                 }
             }
             if (length == MAX_BYTES) {
-                throw new MalformedException("the head of the answer is longer than " + MAX_BYTES + " bytes");
+                throw new UnexpectedException("the head of the answer is longer than " + MAX_BYTES + " bytes");
             }
             int read = in.read(bytes, length, MAX_BYTES - length);
             if (read < 0) {
                 throw new EOFException("the answer ended early");
             }
             length += read;
-        }
-    }
-
-    /** The answer is not valid HTTP. */
-    static final class MalformedException extends IOException {
-        private static final long serialVersionUID = 1L;
-
-        MalformedException(String message) {
-            super(message);
         }
     }
 }

@@ -81,7 +81,6 @@ public interface NameResolver {
                 : Optional.empty();
     }
 
-    /** The result of a lookup for one address family. */
     sealed interface Result {
 
         /**

@@ -185,7 +185,6 @@ public final class NameWatch implements AutoCloseable {
         return runner.locked(() -> Optional.ofNullable(watched.get(host)).map(entry -> entry.status));
     }
 
-    /** The present status of all names. */
     public SortedMap<String, NameStatus> statuses() {
         return runner.locked(() -> {
             SortedMap<String, NameStatus> all = new TreeMap<>();

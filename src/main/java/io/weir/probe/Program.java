@@ -27,8 +27,6 @@ public final class Program {
     private Program() {}
 
     /**
-     * The result of a run.
-     *
      * @param exitCode the exit code; empty if the program was killed at its timeout
      * @param output the start of its first output line
      */

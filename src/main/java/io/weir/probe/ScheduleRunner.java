@@ -40,7 +40,6 @@ final class ScheduleRunner<K> implements AutoCloseable {
         Thread.ofPlatform().name(name).daemon().start(this::run);
     }
 
-    /** Runs work under the lock. */
     <T> T locked(Supplier<T> work) {
         lock.lock();
         try {
@@ -51,15 +50,12 @@ final class ScheduleRunner<K> implements AutoCloseable {
     }
 
     void locked(Runnable work) {
-        lock.lock();
-        try {
+        locked(() -> {
             work.run();
-        } finally {
-            lock.unlock();
-        }
+            return true;
+        });
     }
 
-    /** Sets the tasks and their intervals. */
     void setTasks(Map<K, Duration> wanted) {
         locked(() -> {
             schedule.setTasks(wanted, clock.getAsLong());

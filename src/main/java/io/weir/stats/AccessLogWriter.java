@@ -6,7 +6,6 @@ import io.weir.model.Heap;
 import io.weir.model.Plural;
 import io.weir.model.Subscription;
 import io.weir.stats.FlowEvent.Closed;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
@@ -60,8 +59,6 @@ final class AccessLogWriter implements AutoCloseable {
     private long lastLossNanos;
 
     /**
-     * Counters of the access log.
-     *
      * @param written lines written
      * @param lost lines lost
      * @param failures failed write attempts
@@ -161,7 +158,6 @@ final class AccessLogWriter implements AutoCloseable {
         }
     }
 
-    /** Waits for events and writes them. */
     void writeNext() throws InterruptedException {
         if (pending.isEmpty()) {
             pending = take(BATCH_LINES);
@@ -188,7 +184,7 @@ final class AccessLogWriter implements AutoCloseable {
             }
             file.closeIfReplaced();
             if (!pending.isEmpty()) {
-                file.append(lines(pending));
+                file.append((String.join("\n", pending) + "\n").getBytes(StandardCharsets.US_ASCII));
                 written += pending.size();
                 pending = List.of();
             } else if (failure.isPresent()) {
@@ -220,14 +216,6 @@ final class AccessLogWriter implements AutoCloseable {
         }
     }
 
-    private static byte[] lines(List<String> lines) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        for (String line : lines) {
-            bytes.writeBytes((line + "\n").getBytes(StandardCharsets.US_ASCII));
-        }
-        return bytes.toByteArray();
-    }
-
     private static String describe(IOException failed) {
         return switch (failed) {
             case UntrustedFileException theirs -> String.valueOf(theirs.getMessage());
@@ -238,7 +226,6 @@ final class AccessLogWriter implements AutoCloseable {
         };
     }
 
-    /** Writes the waiting lines and stops. */
     @Override
     public void close() {
         subscription.close();

@@ -47,8 +47,6 @@ public interface DataPathCounts {
     record Table(long entries, long capacity) {}
 
     /**
-     * Reads the traffic of some targets.
-     *
      * @param indices the targets' indices
      * @return the traffic by index
      */

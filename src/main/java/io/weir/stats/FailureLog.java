@@ -20,7 +20,6 @@ public final class FailureLog implements AutoCloseable {
     /** The limit applies to each kind, so that a flood of one kind does not evict the others. */
     static final int KEPT = 1000;
 
-    /** A line of the access log. */
     sealed interface Entry {}
 
     record Failed(FailedConnection connection) implements Entry {}

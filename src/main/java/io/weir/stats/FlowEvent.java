@@ -72,7 +72,6 @@ public sealed interface FlowEvent {
     record Closed(Instant time, Connection connection, Duration duration, Flow.Totals totals, Ending ending)
             implements FlowEvent {}
 
-    /** How a connection ended. */
     enum Ending {
         /** TCP: FIN both ways. */
         FIN,

@@ -67,7 +67,6 @@ public final class FlowStream implements AutoCloseable {
         this.thread = Thread.ofPlatform().daemon().name("weir-flow-events").unstarted(this::poll);
     }
 
-    /** Starts reading. */
     public FlowStream start() {
         thread.start();
         return this;

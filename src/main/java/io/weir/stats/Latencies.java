@@ -55,7 +55,6 @@ public final class Latencies {
                 unknown -> new TargetHistograms(new Histogram(HANDSHAKE_BOUNDS), new Histogram(DURATION_BOUNDS)));
     }
 
-    /** The latencies of all targets. */
     public Map<Endpoint, TargetLatencies> all() {
         Map<Endpoint, TargetLatencies> all = new TreeMap<>();
         targets.forEach((target, histograms) -> all.put(

@@ -155,19 +155,16 @@ final class LogFormat {
      * A JSON string (RFC 8259, section 7) in ASCII. The common log format escapes its quoted fields in the same way.
      */
     private static String quoted(String text) {
-        StringBuilder out = new StringBuilder(text.length() + 2).append('"');
-        escape(text, out);
-        return out.append('"').toString();
+        return '"' + escaped(text) + '"';
     }
 
     /** A field of the common log format without quotes. */
     private static String unquoted(String text) {
-        StringBuilder out = new StringBuilder(text.length());
-        escape(text.isEmpty() ? "-" : text, out);
-        return out.toString().replace(" ", "\\u0020");
+        return text.isEmpty() ? "-" : escaped(text).replace(" ", "\\u0020");
     }
 
-    private static void escape(String text, StringBuilder out) {
+    private static String escaped(String text) {
+        StringBuilder out = new StringBuilder(text.length());
         for (int i = 0; i < text.length(); i++) {
             char letter = text.charAt(i);
             if (letter == '"' || letter == '\\') {
@@ -178,5 +175,6 @@ final class LogFormat {
                 out.append(letter);
             }
         }
+        return out.toString();
     }
 }

@@ -55,7 +55,6 @@ record MetricFamily(String name, Type type, String help, List<String> labels, Li
         samples.add(new Sample.Value(checked(labelValues), value));
     }
 
-    /** Adds 1 for true and 0 for false. */
     void add(boolean value, String... labelValues) {
         add(value ? 1 : 0, labelValues);
     }

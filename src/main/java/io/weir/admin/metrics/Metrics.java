@@ -20,7 +20,6 @@ import org.jspecify.annotations.Nullable;
 /** All metrics of a node. They are read again for each request. */
 public final class Metrics {
 
-    /** The text formats. */
     public enum Format {
         PROMETHEUS(TextFormat.CONTENT_TYPE_004),
         OPEN_METRICS(TextFormat.CONTENT_TYPE_OPENMETRICS_100);
@@ -80,7 +79,6 @@ public final class Metrics {
         this.cluster = cluster;
     }
 
-    /** Adds the metrics of BGP. */
     public void addBgp(Supplier<BgpStatus> status) {
         bgp = status;
     }

@@ -10,7 +10,6 @@ import java.util.Optional;
 /** Counts the reloads of the configuration by result since the node was started. */
 public final class ReloadCounts {
 
-    /** The result of a reload. */
     public enum Result {
         /** The new configuration is in force. */
         APPLIED,

@@ -35,8 +35,6 @@ public record ConnectionRoutes(ManagedNode node) {
     private static final int LARGEST_PAGE = 1000;
 
     /**
-     * One connection.
-     *
      * @param proxy the proxy's name; null if the proxy was removed
      * @param target the target's address; null if the target was removed
      * @param source the source address and port that the target sees; null if they are the client's
@@ -64,8 +62,6 @@ public record ConnectionRoutes(ManagedNode node) {
             Optional<Long> bytesReverse) {}
 
     /**
-     * One page of connections.
-     *
      * @param next the value of {@code ?after} for the next page; null on the last page. It is written first, so that a
      *     caller can request the next page while it parses this one.
      */
@@ -73,8 +69,6 @@ public record ConnectionRoutes(ManagedNode node) {
     public record PageView(List<ConnectionView> connections, Optional<String> next) {}
 
     /**
-     * One failed connection.
-     *
      * @param proxy the proxy's name; null if the proxy was removed
      * @param target the target's address; null if none was chosen
      * @param failure the kind of failure, as in {@code lb_failed_connections_total}

@@ -34,8 +34,6 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
     private static final int POLLS_TO_HEARTBEAT = 10;
 
     /**
-     * A captured frame.
-     *
      * @param text a summary of addresses, ports and flags
      * @param head the first bytes of the Ethernet frame, in base64
      * @param length the length of the whole frame
@@ -48,8 +46,6 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
     }
 
     /**
-     * A traced packet.
-     *
      * @param hook {@code xdp}, {@code tc} or {@code egress}
      * @param verdict the verdict, named as in {@code lb_verdicts_total}, like the reason
      * @param out the outgoing frame; null if the packet was dropped

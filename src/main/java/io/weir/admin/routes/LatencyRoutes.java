@@ -17,8 +17,6 @@ record LatencyRoutes(ManagedNode node) {
     record BucketView(double upToMs, long count) {}
 
     /**
-     * A histogram.
-     *
      * @param count the number of samples, including those above the last bound
      * @param sumMs the sum of all samples
      * @param buckets cumulative buckets in ascending order

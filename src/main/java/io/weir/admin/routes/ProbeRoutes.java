@@ -22,8 +22,6 @@ import java.util.Optional;
 public record ProbeRoutes(ManagedNode node) {
 
     /**
-     * The result of a check.
-     *
      * @param made false if this host could not run the check; the target's health is then unknown
      * @param latencyMs the check's duration; null if it did not run
      * @param message a human-readable result
@@ -31,8 +29,6 @@ public record ProbeRoutes(ManagedNode node) {
     public record CheckView(boolean made, boolean success, Optional<Double> latencyMs, String message) {}
 
     /**
-     * The state of a host name.
-     *
      * @param addresses the addresses of the last successful lookup
      * @param lastSuccess the time of the last successful lookup (RFC 3339); null if there was none since the start
      * @param consecutiveFailures failed lookups since the last success

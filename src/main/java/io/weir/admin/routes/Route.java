@@ -51,8 +51,6 @@ public record Route(
     }
 
     /**
-     * A path or query parameter.
-     *
      * @param in {@code path} or {@code query}
      * @param shape the type of its value
      */

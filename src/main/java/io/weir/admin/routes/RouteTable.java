@@ -24,7 +24,6 @@ public record RouteTable(List<Route> routes) {
                 .toList();
     }
 
-    /** The routes of the whole API. */
     public static RouteTable of(ManagedNode node, EventStreams events) {
         Views views = new Views(node.config());
         return new RouteTable(Stream.of(

@@ -14,7 +14,7 @@ final class SharedRead<T> {
     private final Supplier<T> source;
     private final long oldest;
     private final LongSupplier clock;
-    private volatile Optional<Reading<T>> last = Optional.empty();
+    private Optional<Reading<T>> last = Optional.empty();
 
     /** @param at when the read began */
     private record Reading<T>(T value, long at) {}
@@ -29,22 +29,11 @@ final class SharedRead<T> {
         this.clock = clock;
     }
 
-    T get() {
-        Optional<Reading<T>> known = fresh();
-        return known.isPresent() ? known.get().value() : read();
-    }
-
-    private synchronized T read() {
-        Reading<T> reading = fresh().orElseGet(() -> {
-            long begun = clock.getAsLong();
-            return new Reading<>(source.get(), begun);
-        });
+    synchronized T get() {
+        long now = clock.getAsLong();
+        Reading<T> reading =
+                last.filter(known -> now - known.at() < oldest).orElseGet(() -> new Reading<>(source.get(), now));
         last = Optional.of(reading);
         return reading.value();
-    }
-
-    private Optional<Reading<T>> fresh() {
-        long now = clock.getAsLong();
-        return last.filter(reading -> now - reading.at() < oldest);
     }
 }

@@ -63,8 +63,6 @@ public final class StatusRoutes {
     public record ReadyView(boolean ready, String why) {}
 
     /**
-     * The node's status.
-     *
      * @param running always true
      * @param host the node's host name
      * @param generation a number that increases with each change
@@ -109,8 +107,6 @@ public final class StatusRoutes {
             StreamsView events) {}
 
     /**
-     * A current problem.
-     *
      * @param kind the kind, as in {@code lb_outages}
      * @param subject distinguishes problems of the same kind; may be empty
      * @param message what is wrong, and what to do

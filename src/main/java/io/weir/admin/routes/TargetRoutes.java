@@ -32,11 +32,7 @@ record TargetRoutes(ManagedNode node) {
     private static final String TARGETS = TARGET + "; or the address or name of a host, or a target's name";
     private static final String PROXY = "limit to this proxy; default: every proxy that has the target";
 
-    /**
-     * A health override.
-     *
-     * @param status {@code healthy}, {@code unhealthy}, or {@code auto} to follow the checks again
-     */
+    /** @param status {@code healthy}, {@code unhealthy}, or {@code auto} to follow the checks again */
     record ForceView(Forced status) {}
 
     enum Forced {

@@ -27,7 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -116,12 +115,9 @@ public final class AdminServer implements AutoCloseable {
     public static RouteTable tableOf(ManagedNode node, EventStreams events) {
         RouteTable table = RouteTable.of(node, events);
         Route self = Route.get("openapi.json", "This document").answers(new Shape.Anything());
-        List<Route> all =
-                Stream.concat(table.routes().stream(), Stream.of(self)).toList();
-        Route document =
-                self.by(_ -> RouteResponse.ok(OpenApi.of(all, node.config().schemas(), node.version())));
-        return new RouteTable(
-                Stream.concat(table.routes().stream(), Stream.of(document)).toList());
+        List<Route> all = new ArrayList<>(table.routes());
+        all.add(self.by(_ -> RouteResponse.ok(OpenApi.of(all, node.config().schemas(), node.version()))));
+        return new RouteTable(all);
     }
 
     private static void addRoutes(
@@ -179,7 +175,6 @@ public final class AdminServer implements AutoCloseable {
         ResponseBody.send(context.status(refusal.status()), refusal.view());
     }
 
-    /** The base URL of the API. */
     public String url() {
         return listener.url();
     }

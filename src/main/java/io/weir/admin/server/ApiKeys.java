@@ -20,8 +20,10 @@ final class ApiKeys {
 
     private static final String ALLOWED = "a key is one line of at least 8 characters without blanks";
 
-    private final Optional<byte[]> full;
-    private final Optional<byte[]> readOnly;
+    /** The digests of the keys; empty for a key that is not configured. */
+    private final byte[] full;
+
+    private final byte[] readOnly;
 
     enum Grant {
         NONE,
@@ -30,8 +32,8 @@ final class ApiKeys {
     }
 
     private ApiKeys(Optional<String> full, Optional<String> readOnly) {
-        this.full = full.map(ApiKeys::digest);
-        this.readOnly = readOnly.map(ApiKeys::digest);
+        this.full = full.map(ApiKeys::digest).orElse(new byte[0]);
+        this.readOnly = readOnly.map(ApiKeys::digest).orElse(new byte[0]);
     }
 
     /**
@@ -71,28 +73,18 @@ final class ApiKeys {
 
     /** Whether no key is needed. */
     boolean none() {
-        return full.isEmpty() && readOnly.isEmpty();
+        return full.length == 0 && readOnly.length == 0;
     }
 
-    @Override
-    public boolean equals(Object other) {
-        return other instanceof ApiKeys keys && isSame(full, keys.full) && isSame(readOnly, keys.readOnly);
-    }
-
-    private static boolean isSame(Optional<byte[]> one, Optional<byte[]> other) {
-        return MessageDigest.isEqual(one.orElse(new byte[0]), other.orElse(new byte[0]));
-    }
-
-    @Override
-    public int hashCode() {
-        return Arrays.hashCode(full.orElse(new byte[0]));
+    boolean isSameAs(ApiKeys other) {
+        return Arrays.equals(full, other.full) && Arrays.equals(readOnly, other.readOnly);
     }
 
     /** The rights of a caller with this key. */
     Grant grant(String key) {
         byte[] digest = digest(key);
-        boolean isFull = MessageDigest.isEqual(digest, full.orElse(new byte[0]));
-        boolean isReadOnly = MessageDigest.isEqual(digest, readOnly.orElse(new byte[0]));
+        boolean isFull = MessageDigest.isEqual(digest, full);
+        boolean isReadOnly = MessageDigest.isEqual(digest, readOnly);
         return isFull ? Grant.FULL : isReadOnly ? Grant.READ : Grant.NONE;
     }
 

@@ -50,7 +50,7 @@ final class Authenticator {
      * @return whether the keys have changed
      */
     boolean use(Terms other) {
-        boolean keysChanged = !other.keys().equals(terms.keys());
+        boolean keysChanged = !other.keys().isSameAs(terms.keys());
         terms = other;
         return keysChanged;
     }
@@ -60,8 +60,6 @@ final class Authenticator {
     }
 
     /**
-     * Authorizes a request.
-     *
      * @param access the access level that the request needs
      * @return the caller's access level
      * @throws HttpError if the caller's level is too low
@@ -184,7 +182,6 @@ final class Authenticator {
         return settings().allowedOrigins().orElse(List.of());
     }
 
-    /** Whether it is the origin of the dashboard. */
     private boolean isDashboard(String origin, Caller caller) {
         String scheme = settings().tls().isPresent() ? "https" : "http";
         return caller.header("Host")

@@ -4,6 +4,7 @@ import io.javalin.http.Context;
 import io.weir.model.IpAddress;
 import java.net.InetSocketAddress;
 import java.util.Optional;
+import java.util.function.Function;
 import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 
 /**
@@ -13,13 +14,7 @@ import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
  *     them.
  * @param headers the request's headers
  */
-record Caller(IpAddress address, HeaderOf headers) {
-
-    /** Returns a header of the request. */
-    @FunctionalInterface
-    interface HeaderOf {
-        Optional<String> named(String name);
-    }
+record Caller(IpAddress address, Function<String, Optional<String>> headers) {
 
     static Caller of(Context context) {
         InetSocketAddress peer = (InetSocketAddress) ServletContextRequest.getServletContextRequest(context.req())
@@ -31,7 +26,7 @@ record Caller(IpAddress address, HeaderOf headers) {
     }
 
     Optional<String> header(String name) {
-        return headers.named(name);
+        return headers.apply(name);
     }
 
     /** The API key that the caller sent. */

@@ -6,8 +6,7 @@ import io.javalin.http.HandlerType;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
@@ -79,8 +78,6 @@ final class Dashboard {
             FILES.stream().map(File::read).collect(Collectors.toUnmodifiableMap(File::path, Function.identity()));
 
     /**
-     * A static file.
-     *
      * @param path the path of its URL
      * @param tag its ETag
      */
@@ -91,18 +88,12 @@ final class Dashboard {
                     Dashboard.class.getResourceAsStream("dashboard/" + name), "missing resource " + name)) {
                 byte[] bytes = in.readAllBytes();
                 String type = Objects.requireNonNull(TYPES.get(name.substring(name.lastIndexOf('.') + 1)));
-                return new File(name.equals("index.html") ? "/" : "/dashboard/" + name, type, bytes, tag(bytes));
+                String tag = '"'
+                        + HexFormat.of().formatHex(ApiKeys.digest(new String(bytes, StandardCharsets.UTF_8)), 0, 12)
+                        + '"';
+                return new File(name.equals("index.html") ? "/" : "/dashboard/" + name, type, bytes, tag);
             } catch (IOException unreadable) {
                 throw new UncheckedIOException(unreadable);
-            }
-        }
-
-        private static String tag(byte[] bytes) {
-            try {
-                byte[] digest = MessageDigest.getInstance("SHA-256").digest(bytes);
-                return '"' + HexFormat.of().formatHex(digest, 0, 12) + '"';
-            } catch (NoSuchAlgorithmException impossible) {
-                throw new IllegalStateException(impossible);
             }
         }
 

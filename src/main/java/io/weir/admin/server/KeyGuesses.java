@@ -77,8 +77,6 @@ final class KeyGuesses {
     }
 
     /**
-     * Checks a key.
-     *
      * @param now the time in nanoseconds
      * @return the key's rights; empty if the caller must wait
      */

@@ -17,8 +17,7 @@ final class RequestRate {
     }
 
     synchronized boolean allows(long now) {
-        refill(now);
-        if (tokens < 1) {
+        if (!hasRoom(now)) {
             return false;
         }
         tokens--;
@@ -27,12 +26,9 @@ final class RequestRate {
 
     /** Whether the next request would be allowed. */
     synchronized boolean hasRoom(long now) {
-        refill(now);
-        return tokens >= 1;
-    }
 
-    private void refill(long now) {
         tokens = Math.min(burst, tokens + Math.max(0, now - last) * perNano);
         last = Math.max(last, now);
+        return tokens >= 1;
     }
 }

@@ -7,14 +7,12 @@ import io.weir.api.ClusterStatus;
 import io.weir.flow.ReplicationStatus;
 import io.weir.model.NodeId;
 import io.weir.policy.FactCounts;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 
 /** The cluster as JSON. */
 public final class ClusterViews {
@@ -24,8 +22,6 @@ public final class ClusterViews {
     private ClusterViews() {}
 
     /**
-     * The cluster status.
-     *
      * @param status {@code running}, {@code disabled}, or {@code stood-back} if another member has the same name
      * @param nodeId this node's id; null without a cluster, like {@code nodeName}, {@code boot} and {@code address}
      * @param nodeName this node's display name
@@ -92,8 +88,6 @@ public final class ClusterViews {
             long otherVersion) {}
 
     /**
-     * One cluster node.
-     *
      * @param name the node's id or, if the id is generated, its host name; duplicate host names are followed by the id
      * @param state {@code alive}, {@code suspected}, {@code dead} or {@code left}
      * @param self whether it is this node
@@ -114,8 +108,6 @@ public final class ClusterViews {
             long shadows) {}
 
     /**
-     * The synchronization state.
-     *
      * @param inSync whether this node has the facts and connections of all peers
      * @param sync the state of connection replication
      * @param facts counters for the exchange of health, circuit and drain states
@@ -208,25 +200,20 @@ public final class ClusterViews {
                 owners,
                 flows.unprotected(),
                 status.promoted(),
-                millis(flows.lagMedian()),
-                millis(flows.lag99()),
+                flows.lagMedian().toNanos() / NANOS_PER_MS,
+                flows.lag99().toNanos() / NANOS_PER_MS,
                 flows.malformed(),
                 flows.otherVersion());
     }
 
-    private static double millis(Duration time) {
-        return time.toNanos() / NANOS_PER_MS;
-    }
-
     public static Map<String, ClusterNodeView> nodes(Cluster cluster) {
         ClusterStatus status = cluster.status();
-        return status.nodes().stream()
+        Map<String, ClusterNodeView> nodes = new LinkedHashMap<>();
+        status.nodes().stream()
                 .sorted(Comparator.comparing(ClusterNode::node))
-                .collect(Collectors.toMap(
-                        node -> node.node().name(),
-                        node -> node(status, node, cluster.nameOf(node.node())),
-                        (one, _) -> one,
-                        LinkedHashMap::new));
+                .forEach(
+                        node -> nodes.putIfAbsent(node.node().name(), node(status, node, cluster.nameOf(node.node()))));
+        return nodes;
     }
 
     private static ClusterNodeView node(ClusterStatus status, ClusterNode node, String name) {
@@ -243,7 +230,7 @@ public final class ClusterViews {
     }
 
     private static ReplicationStatus.Peer peer(ClusterStatus status, NodeId node) {
-        return Optional.ofNullable(status.flows().peers().get(node)).orElse(NO_PEER_DATA);
+        return status.flows().peers().getOrDefault(node, NO_PEER_DATA);
     }
 
     public static ClusterSyncView sync(ClusterStatus status) {

@@ -75,36 +75,24 @@ public record EventView(
     public static EventView of(Notice notice, Function<NodeId, String> names) {
         return switch (notice) {
             case Notice.HealthNotice(var target, var status, var error) ->
-                of("health", "target-" + HttpErrors.kebab(status), target, HttpErrors.kebab(status), error);
+                of("health", "target-", target, status, error);
             case Notice.ForcedNotice(var target, var healthy) -> {
                 String state = healthy.map(is -> is ? "healthy" : "unhealthy").orElse("auto");
                 yield of("health", "target-forced", target, state, "by the operator");
             }
             case Notice.CircuitNotice(var target, var from, var to) ->
-                of(
-                        "circuit",
-                        "circuit-" + HttpErrors.kebab(to.state()),
-                        target,
-                        HttpErrors.kebab(to.state()),
-                        to.why());
+                of("circuit", "circuit-", target, to.state(), to.why());
             case Notice.DrainNotice(var target, var status) ->
                 of(
                         "drain",
-                        "drain-" + HttpErrors.kebab(status.state()),
+                        "drain-",
                         target,
-                        HttpErrors.kebab(status.state()),
+                        status.state(),
                         status.current() + " of " + Plural.of(status.initial(), "connection") + " left");
             case Notice.WeightsNotice(String proxy) ->
                 new EventView("weights", "weights-updated", now(), Optional.of(proxy), Optional.empty(), "updated", "");
             case Notice.VipNotice(String instance, var role, String why) ->
-                new EventView(
-                        "vip",
-                        "vip-" + role.word(),
-                        now(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        role.word(),
-                        "VRRP instance " + instance + (why.isEmpty() ? "" : ", " + why));
+                ofNode("vip", role.word(), "VRRP instance " + instance + (why.isEmpty() ? "" : ", " + why));
             case Notice.MemberNotice(var node, var change, var detail) ->
                 new EventView(
                         "cluster",
@@ -165,23 +153,14 @@ public record EventView(
                 .collect(Collectors.joining(", ", "", more));
     }
 
-    /** The event of a finished lookup. */
     public static EventView of(NameStatus name) {
         String state = name.lastError().isPresent() ? "failed" : "resolved";
         String addresses = name.isUnresolved()
                 ? "no address"
                 : name.addresses().stream().map(IpAddress::toString).collect(Collectors.joining(", "));
-        return new EventView(
-                DNS,
-                "dns-" + state,
-                now(),
-                Optional.empty(),
-                Optional.empty(),
-                state,
-                name.host() + ": "
-                        + name.lastError()
-                                .map(error -> error + "; still " + addresses)
-                                .orElse(addresses));
+        String result =
+                name.lastError().map(error -> error + "; still " + addresses).orElse(addresses);
+        return ofNode(DNS, state, name.host() + ": " + result);
     }
 
     private static String state(Notice.MemberChange change) {
@@ -194,15 +173,17 @@ public record EventView(
         };
     }
 
+    private static EventView ofNode(String kind, String state, String detail) {
+        return new EventView(kind, kind + "-" + state, now(), Optional.empty(), Optional.empty(), state, detail);
+    }
+
+    private static EventView of(String kind, String typePrefix, ProxyTarget target, Enum<?> state, String detail) {
+        return of(kind, typePrefix + HttpErrors.kebab(state), target, HttpErrors.kebab(state), detail);
+    }
+
     private static EventView of(String kind, String type, ProxyTarget target, String state, String detail) {
-        return new EventView(
-                kind,
-                type,
-                now(),
-                Optional.of(target.proxy()),
-                Optional.of(target.endpoint().toString()),
-                state,
-                detail);
+        Optional<String> targetId = Optional.of(target.endpoint().toString());
+        return new EventView(kind, type, now(), Optional.of(target.proxy()), targetId, state, detail);
     }
 
     private static String now() {

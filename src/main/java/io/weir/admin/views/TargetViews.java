@@ -106,8 +106,6 @@ public final class TargetViews {
             List<Integer> effectiveWeights) {}
 
     /**
-     * One drain.
-     *
      * @param elapsedMs the time from the drain's start to its end, or to now
      * @param uncountedPeers the ids of nodes that have not reported their connections yet
      * @param uncountedPeerNames the display names of those nodes
@@ -124,8 +122,6 @@ public final class TargetViews {
             List<String> uncountedPeerNames) {}
 
     /**
-     * One circuit.
-     *
      * @param errorRate 0 to 1, measured over the window while closed and over the trial while half-open
      * @param why the reason why the circuit opened; empty while it is closed
      * @param sinceMs the time since it opened; null while it is closed

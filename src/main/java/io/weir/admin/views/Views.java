@@ -16,8 +16,6 @@ import java.util.Optional;
 public record Views(ConfigCodec codec) {
 
     /**
-     * One target.
-     *
      * @param targetId the address or host name and the port, as configured
      * @param address the target's address; null while its host name is unresolved
      * @param weight the configured weight
@@ -28,8 +26,6 @@ public record Views(ConfigCodec codec) {
             String targetId, Optional<String> address, int weight, int effectiveWeight, String reason) {}
 
     /**
-     * One source route.
-     *
      * @param config the route in the format that POST accepts
      * @param prefixes the client prefixes; several if the source is a host name with several addresses
      */
@@ -40,8 +36,6 @@ public record Views(ConfigCodec codec) {
             List<TargetView> targets) {}
 
     /**
-     * One SNI route.
-     *
      * @param sniHostname the server name as clients send it
      * @param config the route in the format that POST accepts
      */
@@ -49,8 +43,6 @@ public record Views(ConfigCodec codec) {
             String sniHostname, @ConfigShape("SniRoute") ApiJson.Tree config, List<TargetView> targets) {}
 
     /**
-     * One proxy.
-     *
      * @param config the proxy in the format that POST accepts
      * @param targets the default targets
      */
@@ -62,8 +54,6 @@ public record Views(ConfigCodec codec) {
             List<SniRouteView> sniRoutes) {}
 
     /**
-     * One interface.
-     *
      * @param mode the attachment mode; null if the data path is not attached
      * @param why the reason for that mode, or for not being attached
      */
