@@ -304,7 +304,7 @@ public final class NameWatch implements AutoCloseable {
         }
         return switch (answer.v4()) {
             case Result.Failed failed -> failed.why();
-            case Result.Nothing none when answer.v6() instanceof Result.Failed failed -> failed.why();
+            case Result.Nothing _ when answer.v6() instanceof Result.Failed failed -> failed.why();
             case Result.Nothing none
             when answer.v6() instanceof Result.Nothing other ->
                 none.why().equals(other.why()) ? none.why() : "the name has no address";

@@ -43,15 +43,12 @@ public final class Program {
 
     /** The environment variables that describe a target, in a mutable map. */
     public static Map<String, String> environment(String proxy, Endpoint target) {
-        return new HashMap<>(Map.of(
-                "WEIR_PROXY",
-                proxy,
-                "WEIR_TARGET",
-                target.toString(),
-                "WEIR_ADDRESS",
-                target.scopedAddress(),
-                "WEIR_PORT",
-                target.portText()));
+        Map<String, String> variables = new HashMap<>();
+        variables.put("WEIR_PROXY", proxy);
+        variables.put("WEIR_TARGET", target.toString());
+        variables.put("WEIR_ADDRESS", target.scopedAddress());
+        variables.put("WEIR_PORT", target.portText());
+        return variables;
     }
 
     /** @throws IOException if it cannot be started */

@@ -26,11 +26,7 @@ final class Tls {
     private @Nullable SSLContext trusting;
 
     /** @param verifying the trusted authorities for verified certificates */
-    Tls(SSLContext verifying) {
-        this(() -> verifying);
-    }
-
-    private Tls(Supplier<SSLContext> verifying) {
+    Tls(Supplier<SSLContext> verifying) {
         this.verifying = verifying;
     }
 

@@ -24,6 +24,8 @@ final class LogFormat {
     private static final DateTimeFormatter CLF_TIME =
             DateTimeFormatter.ofPattern("dd/MMM/yyyy:HH:mm:ss Z", Locale.ROOT);
 
+    private static final Flow.Totals NO_TRAFFIC = new Flow.Totals(0, 0, 0, 0);
+
     private LogFormat() {}
 
     /** @param zone the time zone for the common log format; JSON uses UTC */
@@ -38,20 +40,15 @@ final class LogFormat {
     static Function<FailureLog.Entry, String> ofFailures(AccessLog.Format format, ZoneId zone) {
         return entry -> {
             Line line = switch (entry) {
-                case FailureLog.Failed(FailedConnection failed) ->
-                    new Line(
-                            failed.time(),
-                            Optional.of(new FlowEvent.Connection(
-                                    failed.protocol(),
-                                    failed.client(),
-                                    failed.vip(),
-                                    failed.proxy(),
-                                    failed.target()
-                                            .map(peer -> new Endpoint(peer.address(), Optional.empty(), peer.port())))),
-                            failed.failure().text(),
-                            failed.reason().map(reason -> Map.entry("reason", reason)));
+                case FailureLog.Failed(FailedConnection failed) -> Line.of(failed);
                 case FailureLog.Omitted(Instant time, long connections) ->
-                    new Line(time, Optional.empty(), "omitted", Optional.of(Map.entry("connections", connections)));
+                    new Line(
+                            time,
+                            Optional.empty(),
+                            "omitted",
+                            NO_TRAFFIC,
+                            Duration.ZERO,
+                            Optional.of(Map.entry("connections", connections)));
             };
             return format == AccessLog.Format.JSON ? json(line) : commonLog(line, zone);
         };
@@ -66,12 +63,14 @@ final class LogFormat {
             Duration duration,
             Optional<Map.Entry<String, Object>> last) {
 
-        Line(
-                Instant time,
-                Optional<FlowEvent.Connection> connection,
-                String ended,
-                Optional<Map.Entry<String, Object>> last) {
-            this(time, connection, ended, new Flow.Totals(0, 0, 0, 0), Duration.ZERO, last);
+        static Line of(FailedConnection failed) {
+            Optional<Endpoint> target =
+                    failed.target().map(peer -> new Endpoint(peer.address(), Optional.empty(), peer.port()));
+            var connection =
+                    new FlowEvent.Connection(failed.protocol(), failed.client(), failed.vip(), failed.proxy(), target);
+            Optional<Map.Entry<String, Object>> reason = failed.reason().map(text -> Map.entry("reason", text));
+            return new Line(
+                    failed.time(), Optional.of(connection), failed.failure().text(), NO_TRAFFIC, Duration.ZERO, reason);
         }
 
         static Line of(Sourced<Closed> sourced) {

@@ -27,19 +27,6 @@ public record RawEvent(
         Optional<TranslatedSource> source,
         Optional<DirectReturn> directReturn) {
 
-    /** Creates the event of a connection without source translation. */
-    public RawEvent(
-            long nanos,
-            Protocol protocol,
-            Flow.Peer client,
-            Flow.Peer vip,
-            int proxy,
-            int target,
-            Optional<Flow.Splice> splice,
-            Change what) {
-        this(nanos, protocol, client, vip, proxy, target, splice, what, Optional.empty(), Optional.empty());
-    }
-
     public sealed interface Change {}
 
     /**

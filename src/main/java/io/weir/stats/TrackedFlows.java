@@ -18,18 +18,7 @@ public interface TrackedFlows {
      * @param target the target's index
      * @param silent whether lists omit the flow, because it is not open and has been idle for longer than its timeout
      */
-    record TrackedFlow(Flow flow, int proxy, int target, boolean silent, Optional<TranslatedSource> source) {
-
-        /** Creates a flow without source translation. */
-        public TrackedFlow(Flow flow, int proxy, int target, boolean silent) {
-            this(flow, proxy, target, silent, Optional.empty());
-        }
-
-        /** Creates a flow that lists include. */
-        public TrackedFlow(Flow flow, int proxy, int target) {
-            this(flow, proxy, target, false);
-        }
-    }
+    record TrackedFlow(Flow flow, int proxy, int target, boolean silent, Optional<TranslatedSource> source) {}
 
     /**
      * Visits the flows, in no order. Flows that start or end in the meantime may be missed, and a flow may be visited

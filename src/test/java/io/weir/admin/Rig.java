@@ -391,7 +391,7 @@ public final class Rig implements AutoCloseable {
                         Optional.of(new Flow.Totals(1, 100, 2, 200)),
                         i == 3 || i == 5 ? Optional.of(new Flow.Splice(7, 8)) : Optional.empty(),
                         i == 3 ? Optional.of("*.example.com") : Optional.empty());
-                table.add(new TrackedFlow(flow, 1, 1 + i % 2));
+                table.add(new TrackedFlow(flow, 1, 1 + i % 2, false, Optional.empty()));
             }
         }
 

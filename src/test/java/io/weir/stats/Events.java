@@ -55,6 +55,8 @@ public final class Events {
                 3,
                 4,
                 Optional.empty(),
-                what);
+                what,
+                Optional.empty(),
+                Optional.empty());
     }
 }

@@ -78,7 +78,16 @@ class FlowStreamTest {
             RawEvent plain = Events.raw(4711);
             Optional<Flow.Splice> splice = Optional.of(new Flow.Splice(-7, 8));
             ring.add(new RawEvent(
-                    plain.nanos(), plain.protocol(), plain.client(), plain.vip(), 3, 4, splice, plain.what()));
+                    plain.nanos(),
+                    plain.protocol(),
+                    plain.client(),
+                    plain.vip(),
+                    3,
+                    4,
+                    splice,
+                    plain.what(),
+                    Optional.empty(),
+                    Optional.empty()));
             assertThat(all.next(DEADLINE).orElseThrow().connection().splice()).isEqualTo(splice);
         }
     }

@@ -77,7 +77,7 @@ class ConnectionPagesTest {
         Flow.Peer target = Events.peer("10.0.0.1", 8080);
         Flow flow = new Flow(
                 at.client(), at.vip(), target, at.protocol(), state, Duration.ZERO, Duration.ZERO, Optional.empty());
-        table.put(at, new TrackedFlow(flow, 1, 1));
+        table.put(at, new TrackedFlow(flow, 1, 1, false, Optional.empty()));
     }
 
     private void track(IntStream ports) {

@@ -134,7 +134,7 @@ class ConnectionsTest {
                 Duration.ZERO,
                 Duration.ofSeconds(1),
                 Optional.of(new Flow.Totals(1, 10, 2, 200)));
-        table.add(new TrackedFlows.TrackedFlow(flow, proxy, 1));
+        table.add(new TrackedFlows.TrackedFlow(flow, proxy, 1, false, Optional.empty()));
     }
 
     @Test
@@ -194,7 +194,9 @@ class ConnectionsTest {
                     1,
                     1,
                     Optional.empty(),
-                    new RawEvent.Opening(Optional.of(Duration.ofMillis(3)), false, Duration.ZERO)));
+                    new RawEvent.Opening(Optional.of(Duration.ofMillis(3)), false, Duration.ZERO),
+                    Optional.empty(),
+                    Optional.empty()));
             FlowEvent event = events.next(DEADLINE).orElseThrow();
             assertThat(event.connection().client()).isEqualTo(client(7));
             assertThat(event.connection().proxy()).contains("web");

@@ -75,7 +75,9 @@ class TrackedConnectionsTest {
                         Duration.ofSeconds(1),
                         Optional.of(new Flow.Totals(1, 10, 2, 200))),
                 proxy,
-                target));
+                target,
+                false,
+                Optional.empty()));
     }
 
     private void trackSome() {
@@ -88,7 +90,7 @@ class TrackedConnectionsTest {
     @Test
     void silent_flows_are_not_listed_or_counted_but_can_be_ended() {
         track("192.0.2.9", 1, Protocol.TCP, Flow.State.ESTABLISHED, 1, 1);
-        table.add(new TrackedFlows.TrackedFlow(table.getFirst().flow(), 1, 1, true));
+        table.add(new TrackedFlows.TrackedFlow(table.getFirst().flow(), 1, 1, true, Optional.empty()));
         assertThat(connections.count()).isEqualTo(1);
         assertThat(ports(ALL)).containsExactly(1);
         assertThat(connections.end(ALL)).isEqualTo(2);

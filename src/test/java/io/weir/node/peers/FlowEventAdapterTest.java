@@ -128,6 +128,8 @@ class FlowEventAdapterTest {
                 0,
                 0,
                 Optional.empty(),
-                new RawEvent.Opening(Optional.empty(), false, Duration.ZERO));
+                new RawEvent.Opening(Optional.empty(), false, Duration.ZERO),
+                Optional.empty(),
+                Optional.empty());
     }
 }
