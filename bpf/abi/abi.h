@@ -2,11 +2,11 @@
 /*
  * Every struct that the data path and the node share. The node reads their layouts from the BTF of weir_abi.bpf.c, so a new
  * struct or enum must be named there. Maps are pinned in a directory that is named by the hash of these layouts: a map with
- * another layout is never adopted, its contents are copied.
+ * another layout is never reused. Its contents are copied to a new map instead.
  *
  * Rules:
  * - Types have a fixed width and padding is explicit. There are no bitfields, and nothing is packed.
- * - A field has one meaning. Where two share their bytes, an anonymous union names both.
+ * - A field has one meaning. Where two fields share their bytes, an anonymous union names both.
  * - Fields in network order have the type __be16 or __be32. The node swaps the bytes of these and of no others.
  * - An address is four words. IPv4 uses the first, and the others are zero.
  * - A time is the low 32 bits of jiffies. The difference of two times is valid up to 24 days at 1000 Hz, and all timeouts are shorter.

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Definitions that all headers of abi.h need. */
+/* Definitions that every header in abi/ needs. */
 #ifndef WEIR_ABI_BASE_H
 #define WEIR_ABI_BASE_H
 
@@ -8,7 +8,7 @@
 #define WEIR_ASSERT_SIZE(type, bytes) _Static_assert(sizeof(type) == (bytes), #type " must be " #bytes " bytes")
 
 enum family {
-	FAMILY_ANY = 0, /* a listener without an address serves both */
+	FAMILY_ANY = 0, /* a listener without an address serves both IPv4 and IPv6 */
 	FAMILY_V4 = 4,
 	FAMILY_V6 = 6,
 };

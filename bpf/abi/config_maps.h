@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The maps that describe the configuration and the host. Writer, unless noted: the engine's thread. maps.h has the rules. */
+/*
+ * The maps that describe the configuration and the host. The engine's thread writes them, unless a comment names
+ * another writer. See maps.h for the conventions.
+ */
 #ifndef WEIR_ABI_CONFIG_MAPS_H
 #define WEIR_ABI_CONFIG_MAPS_H
 
@@ -48,8 +51,9 @@ struct {
 } groups SEC(".maps");
 
 /*
- * The Maglev tables: indices of targets, four to an element, because an array's element takes at least 8 bytes. The node maps it
- * into memory, and fills a slice before a group points to it. Read it with slot_target().
+ * The Maglev tables, whose slots hold target indices. Four slots share one element, because an array element takes at
+ * least 8 bytes. The node memory-maps this array, and fills a slice before a group points to it. Read a slot with
+ * slot_target().
  */
 #define SLOTS_IN_WORD 4
 struct {
@@ -100,7 +104,7 @@ struct {
 	__type(value, struct link);
 } links SEC(".maps");
 
-/* The interfaces that stay attached only for the connections of former listeners. */
+/* The interfaces that have lost their listeners, and stay attached only for existing connections. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);
@@ -109,7 +113,7 @@ struct {
 	__type(value, __u32);
 } retiring_links SEC(".maps");
 
-/* :allow and :deny of all proxies. While a list is being replaced, both versions are here. */
+/* The :allow and :deny prefixes of all proxies. While a list is being replaced, both versions are stored. */
 struct {
 	__uint(type, BPF_MAP_TYPE_LPM_TRIE);
 	__uint(map_flags, BPF_F_NO_PREALLOC);
@@ -118,7 +122,7 @@ struct {
 	__type(value, __u32);
 } access_lists SEC(".maps");
 
-/* By proxy number. Proxies without such options have no element. */
+/* The options of each proxy, by proxy ID. A proxy that sets none of them has no element. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);
@@ -144,7 +148,10 @@ struct {
 	__type(value, __u32);
 } own_addresses SEC(".maps");
 
-/* For output/guard.h: the targets' addresses, the interfaces of clients, and the pinholes. The data path writes the pinholes. */
+/*
+ * The next three maps are for output/guard.h: the targets' addresses, the client-facing interfaces, and the pinholes
+ * that let replies through to targets. The data path writes the pinholes.
+ */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);
@@ -176,7 +183,7 @@ struct {
 	__type(value, struct settings);
 } settings SEC(".maps");
 
-/* Only for the VIPs that have a server on this host. Writer: the node. */
+/* The MACs of a VIP's other servers, only for VIPs that also have a server on this host. Writer: the node. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);

@@ -22,7 +22,7 @@ static __always_inline void count_half_open(__u32 target, __s64 by)
 {
 	struct target_counters *counters = counters_of(target);
 
-	if (counters) /* atomic for the same reason as in count_connections() */
+	if (counters) /* atomic, because a packet may interrupt a program that the node runs */
 		__sync_fetch_and_add(&counters->half_open, by);
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The structs for diagnosis: failed connections, traced packets, and "weir explain". abi.h has the rules. */
+/* The structs for diagnosis: failed connections, traced packets, and "weir explain". See abi.h for the layout rules. */
 #ifndef WEIR_ABI_DIAGNOSIS_H
 #define WEIR_ABI_DIAGNOSIS_H
 
@@ -30,7 +30,7 @@ WEIR_ASSERT_SIZE(struct flow_ends, 64);
 /* Why a connection failed. */
 enum failure_kind {
 	FAILURE_REFUSED = 0,	/* the target sent an RST or "unreachable" */
-	FAILURE_UNANSWERED = 1, /* no SYN-ACK passed; with MODE_DSR, no ACK of the client */
+	FAILURE_UNANSWERED = 1, /* no SYN-ACK was seen; with MODE_DSR, no ACK from the client */
 	FAILURE_INCOMPLETE = 2, /* the target answered, but the handshake was not completed */
 	FAILURE_DENIED = 3,
 	FAILURE_LIMITED = 4,
@@ -41,7 +41,7 @@ enum failure_kind {
 
 struct failure_key {
 	__u32 proxy;
-	__u16 target; /* 0: none was chosen */
+	__u16 target; /* the target's index; 0: no target was chosen */
 	__u16 kind;
 };
 WEIR_ASSERT_SIZE(struct failure_key, 8);
@@ -61,7 +61,10 @@ struct failure_mark {
 };
 WEIR_ASSERT_SIZE(struct failure_mark, 8);
 
-/* Limits the records written per second. At the limit CPUs only read this, so a flood causes no cache line bouncing. */
+/*
+ * Limits how many failures or traces are reported per second. Once the limit is reached, CPUs only read this struct, so
+ * a flood causes no cache line bouncing.
+ */
 struct budget {
 	__u32 second;
 	__u32 used;
@@ -69,8 +72,8 @@ struct budget {
 WEIR_ASSERT_SIZE(struct budget, 8);
 
 /*
- * Indices in the maps "budgets" and "omitted". Each enum failure_kind has its own, so a flood of one kind hides no
- * other.
+ * Indices in the maps "budgets" and "omitted". Each enum failure_kind has its own budget, so that a flood of one kind
+ * does not suppress the reports of another.
  */
 enum budget_number {
 	BUDGET_TRACE = FAILURE_KINDS,
@@ -97,7 +100,7 @@ enum trace_hook {
 
 enum trace_verdict {
 	TRACE_SENT = 0,
-	TRACE_PASSED = 1, /* to the kernel */
+	TRACE_PASSED = 1, /* passed to the kernel */
 	TRACE_DROPPED = 2,
 };
 
@@ -108,7 +111,7 @@ struct trace {
 	struct flow_ends ends;
 	__u64 time;
 	__u32 interface;
-	__u32 length_in; /* of the whole frame; "in" holds only its first bytes */
+	__u32 length_in; /* the length of the whole frame; the field "in" holds only its first bytes */
 	__u32 length_out;
 	__u8 hook;	 /* enum trace_hook */
 	__u8 verdict;	 /* enum trace_verdict */
@@ -123,7 +126,7 @@ WEIR_ASSERT_SIZE(struct trace, 600);
 struct tracing {
 	struct trace trace;
 	__u32 is_active;
-	__u32 verdicts[REASON_COUNT | 1]; /* the low halves of the counters before the packet; an odd length avoids padding */
+	__u32 verdicts[REASON_COUNT | 1]; /* the low 32 bits of each reason's counter before the packet; an odd length avoids padding */
 };
 WEIR_ASSERT_SIZE(struct tracing, 604 + 4 * (REASON_COUNT | 1));
 
@@ -138,30 +141,30 @@ enum choice_by {
 };
 
 /*
- * The input and output of "weir explain". The node writes the client, the VIP and the next three fields, and
- * weir_explain the rest.
+ * The input and output of "weir explain". The node writes the client and the VIP in "ends", and the fields name,
+ * wildcard and interface. The program weir_explain writes the rest.
  */
 struct question {
 	struct flow_ends ends;
 	struct sni_key name;
 	struct sni_key wildcard;
 	__u32 interface;   /* the incoming interface */
-	__u16 reason;	   /* an enum reason: why it is refused, or how it leaves */
-	__u16 is_over;	   /* the existing record is of an ended connection, so the result is for the next one */
-	__u32 group_offset; /* this and the next: the Maglev table of its group */
+	__u16 reason;	   /* enum reason: why the connection is refused, or how its packet is sent */
+	__u16 is_over;	   /* the existing record belongs to an ended connection, so the result describes the next connection */
+	__u32 group_offset; /* group_offset and group_size locate the Maglev table of the selected group */
 	__u32 group_size;
 	__u32 hop_interface;
-	__u32 age;	   /* this and the next three describe an existing record */
+	__u32 age;	   /* age, idle, state and owner describe an existing record */
 	__u32 idle;
 	__u8 state;
 	__u8 owner;
 	__u8 mode;
 	__u8 choice;	   /* enum choice_by */
-	__be32 source[4];  /* with MODE_FULL_NAT */
+	__be32 source[4];  /* the translated source address, with MODE_FULL_NAT */
 	__be32 next_hop[4];
 	__be16 source_port;
 	__u8 next_hop_family;
-	__u8 named;	   /* 1: name has a route; 2: wildcard has one */
+	__u8 named;	   /* 1: an SNI route matches "name"; 2: one matches "wildcard" */
 };
 WEIR_ASSERT_SIZE(struct question, 660);
 

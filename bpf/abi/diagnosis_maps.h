@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The maps of diagnosis.h. maps.h has the rules. */
+/* The maps that hold the structs of diagnosis.h. See maps.h for the conventions. */
 #ifndef WEIR_ABI_DIAGNOSIS_MAPS_H
 #define WEIR_ABI_DIAGNOSIS_MAPS_H
 
@@ -70,7 +70,10 @@ struct {
 	__type(value, struct trace_filter);
 } trace_filters SEC(".maps");
 
-/* Writers: the node, then weir_explain. That program has its own scratch memory, because a packet may interrupt it. */
+/*
+ * The input and output of "weir explain". Writers: the node, then weir_explain. That program also has its own scratch
+ * map, because a packet may interrupt it and overwrite the per-CPU one.
+ */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, 1);

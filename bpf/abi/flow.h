@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The flow table: records, buckets, and related per-flow data. abi.h has the rules. */
+/* The flow table: records, buckets, and related per-flow data. See abi.h for the layout rules. */
 #ifndef WEIR_ABI_FLOW_H
 #define WEIR_ABI_FLOW_H
 
@@ -12,22 +12,22 @@ enum direction {
 	DIRECTION_REPLY = 1,   /* from the target to the client */
 };
 
-/* flow/state.h has the transitions. */
+/* The states of a flow. See flow/state.h for the transitions. */
 enum flow_state {
 	FLOW_NONE = 0,		 /* the record is free */
 	FLOW_SYN_SENT = 1,	 /* half open: the client's SYN was seen */
 	FLOW_SYN_RECEIVED = 2,	 /* half open: the target's SYN-ACK was seen */
-	FLOW_PICKED_UP = 3,	 /* half open: the first packet that this node saw was not a SYN */
+	FLOW_PICKED_UP = 3,	 /* half open: adopted mid-stream, because the first packet that this node saw was not a SYN */
 	FLOW_UDP_NEW = 4,	 /* half open: only the client has sent datagrams */
 	FLOW_ESTABLISHED = 5,	 /* confirmed */
 	FLOW_CLOSING = 6,	 /* confirmed, and closed by both ends or reset by the target */
 	FLOW_REPLACED = 7,	 /* ended; expiry frees the record */
 	FLOW_UDP_ANSWERED = 8,	 /* half open: the target has sent a datagram */
-	FLOW_PICKED_UP_FIN = 9,	 /* half open: picked up, and the client has sent its FIN */
-	FLOW_SHADOWED = 10,	 /* a peer carries the flow */
-	FLOW_SILENT = 11,	 /* confirmed, but idle for longer than its timeout: kept only while there is room */
+	FLOW_PICKED_UP_FIN = 9,	 /* half open: adopted mid-stream, and the client has sent its FIN */
+	FLOW_SHADOWED = 10,	 /* a replica of a flow that a peer owns */
+	FLOW_SILENT = 11,	 /* confirmed, but idle for longer than its timeout: kept only while the table has spare capacity */
 	FLOW_GUEST = 12,	 /* would be confirmed if the table were not full; evicted after the half-open flows */
-	FLOW_GUEST_CLOSING = 13, /* a guest whose target has sent its FIN */
+	FLOW_GUEST_CLOSING = 13, /* a FLOW_GUEST whose target has sent its FIN */
 };
 
 /* Bits of flow.flags. */
@@ -37,8 +37,8 @@ enum flow_flag {
 	FLOW_RESET = 4,		    /* either end has sent an RST */
 	FLOW_DELETED = 8,	    /* an operator has ended the flow */
 	FLOW_CLOSED_BY_TARGET = 16, /* the target has sent an RST, or has acknowledged the client's FIN after its own */
-	FLOW_PROMOTED = 32,	    /* only in EVENT_OPENED: a peer carried the flow until now */
-	FLOW_REOPENING = 64,	    /* a new connection of the client's port has its own record, and is not proven yet */
+	FLOW_PROMOTED = 32,	    /* only in EVENT_OPENED: a peer owned the flow until now */
+	FLOW_REOPENING = 64,	    /* a new connection from the same client port has its own record, and is not confirmed yet */
 };
 
 /* The flags that record how far a TCP connection has closed. They are sent to peers, so their values are fixed. */
@@ -51,10 +51,10 @@ enum flow_mode {
 	MODE_DSR = 2,	   /* nothing is translated, and the target answers the client directly */
 
 	/* Flags that are added to a mode. */
-	MODE_PROXY_V1 = 8,	 /* the target gets a header of the PROXY protocol first */
+	MODE_PROXY_V1 = 8,	 /* the target first receives a PROXY protocol header */
 	MODE_PROXY_V2 = 16,
-	MODE_NO_TIMESTAMPS = 32, /* the SYN loses its timestamp, see mode/source_port.h */
-	MODE_HOST_SOURCE = 64,	 /* the source address stays with this host, so no peer can carry the flow */
+	MODE_NO_TIMESTAMPS = 32, /* the timestamp option is removed from the SYN, see mode/source_port.h */
+	MODE_HOST_SOURCE = 64,	 /* the source address does not move on failover, so no peer can take the flow over */
 	MODE_SPLICED = 128,	 /* this host has proxied the client's handshake */
 };
 
@@ -71,9 +71,9 @@ WEIR_ASSERT_SIZE(struct flow_key, 40);
 
 /* How a packet is encapsulated for its target in MODE_DSR, see packet/tunnel.h. All zeros: no tunnel. */
 struct tunnel {
-	__u16 port;  /* of GUE, in host order; 0: IP in IP */
-	__u8 family; /* of the outer header, and so of the target */
-	__u8 source; /* of the outer header, as an index in the map sources; 0: this host's address on the route */
+	__u16 port;  /* the GUE port, in host order; 0: IP in IP */
+	__u8 family; /* the address family of the outer header, and so of the target */
+	__u8 source; /* the outer source address, as an index in the map "sources"; 0: this host's address on the route */
 };
 WEIR_ASSERT_SIZE(struct tunnel, 4);
 
@@ -91,30 +91,30 @@ struct flow {
 	__be16 vip_port;
 	__u8 protocol;
 	__u8 family;
-	__be32 address; /* of the target */
-	__be16 port;	/* of the target */
-	__u16 target;	/* the index in targets and target_counters */
-	__u32 seen;	/* the last packet, written once a second; for a shadow, the peer's last report */
+	__be32 address; /* the target's address */
+	__be16 port;	/* the target's port */
+	__u16 target;	/* the target's index in the maps "targets" and "target_counters" */
+	__u32 seen;	/* the time of the last packet, updated once a second; for a shadow, of the peer's last report */
 	__u32 created;	/* when the flow began or last sent its PROXY header; confirmed TCP: when it was confirmed */
 	union {
-		__u32 acknowledgment;  /* TCP in FLOW_SYN_RECEIVED: the number that completes the handshake */
-		__u32 fin_acknowledgment; /* TCP with FLOW_FIN_CLIENT: the number that acknowledges that FIN */
-		__u32 sequence_offset; /* MODE_SPLICED, see mode/splice.h */
-		__u32 target_checked;  /* UDP: when it was last checked that the target still serves */
+		__u32 acknowledgment;  /* TCP in FLOW_SYN_RECEIVED: the ACK number that completes the handshake */
+		__u32 fin_acknowledgment; /* TCP with FLOW_FIN_CLIENT: the ACK number that acknowledges the client's FIN */
+		__u32 sequence_offset; /* MODE_SPLICED: the shift of the target's sequence numbers, see mode/splice.h */
+		__u32 target_checked;  /* UDP: the time of the last check that the target may still serve the flow */
 		__u32 udp_timeout;     /* half-open UDP: the proxy's timeout; 0: the global one */
-		__u32 retries;	       /* FLOW_SYN_SENT, unless MODE_DSR: see flow/retry.h */
+		__u32 retries;	       /* FLOW_SYN_SENT, unless MODE_DSR: the retries left and the targets tried, see flow/retry.h */
 	};
-	__u8 proxy[3];	  /* low byte first */
+	__u8 proxy[3];	  /* the proxy's ID, low byte first */
 	union {
-		__u8 owner;  /* FLOW_SHADOWED: the number of the peer that carries the flow */
-		__u8 probes; /* confirmed or deleted: the bits below for endpoint probes, see flow/probe.h; half open: 0 */
+		__u8 owner;  /* FLOW_SHADOWED: the owner number of the peer that forwards the flow */
+		__u8 probes; /* confirmed or deleted: the state of endpoint probes, see flow/probe.h; half open: 0 */
 	};
 	union {
 		__u64 client_hop;     /* the key of the next hop to the client in client_hops, see output/next_hop.h */
 		struct tunnel tunnel; /* MODE_DSR */
 	};
 	union {
-		__u64 recent_totals; /* confirmed: packets and bytes that are not in the map totals yet, see flow/totals.h; before that, its upper half is first_sequence() of mode/proxy_protocol.h */
+		__u64 recent_totals; /* confirmed: packets and bytes not yet moved to the map "totals", see flow/totals.h; half open: the upper 32 bits hold first_sequence() of mode/proxy_protocol.h */
 		__u32 syn_time;	     /* FLOW_SYN_SENT: when the SYN passed, in microseconds; 0: not measured */
 		__u32 handshake;     /* FLOW_SYN_RECEIVED: microseconds from the SYN to the SYN-ACK; 0: not measured */
 	};
@@ -122,24 +122,24 @@ struct flow {
 	__u8 source;	    /* MODE_FULL_NAT: the index in the map sources, or SOURCE_VIP; MODE_DSR: see mode/dsr.h; else 0 */
 	__u8 mode;	    /* enum flow_mode */
 	__u16 hop_checked;  /* when client_hop was looked up, in units of 32 jiffies */
-	__u8 answered;	    /* half open: the bits below; confirmed with a PROXY header: see mode/proxy_guard.h */
-	__u8 scales;	    /* MODE_SPLICED: never 0, see mode/splice.h; else 0 */
+	__u8 answered;	    /* half open: ANSWERED_* bits; confirmed with a PROXY header: see mode/proxy_guard.h */
+	__u8 scales;	    /* MODE_SPLICED: the TCP window scales, never 0, see mode/splice.h; else 0 */
 };
 WEIR_ASSERT_SIZE(struct flow, 64);
 
 /* Bits of flow.answered. With any of them, a handshake that times out does not count against the target. */
-#define ANSWERED_UNPROVEN 1 /* a target's packet arrived by another interface than that of the route to the target */
-#define ANSWERED_DIRECT 2   /* a target's packet belonged to a direct connection with the client's port */
-#define ANSWERED_RESET 4    /* the client has reset an earlier connection of the source port, see mode/full_nat.h */
+#define ANSWERED_UNPROVEN 1 /* a reply failed the reverse path check: it did not arrive on the interface that leads to the target */
+#define ANSWERED_DIRECT 2   /* a packet from the target belonged to a direct connection from the same client port */
+#define ANSWERED_RESET 4    /* the client has reset an earlier connection that used the same source port, see mode/full_nat.h */
 #define ANSWERED_HEADER 8   /* the handshake is complete, and the PROXY header was sent */
 #define ANSWERED_REFUSED 16 /* the target has refused the SYN, so its retransmission goes to another target */
 #define ANSWERED_DELIVERED 32 /* the target has acknowledged the PROXY header of a spliced flow, but not yet the buffered bytes */
 
 /* Bits of flow.probes. */
 #define PROBES_LEFT 3	    /* mask: the number of endpoint probes that may still be sent */
-#define PROBE_INHERITED 128 /* a peer carried the flow before */
+#define PROBE_INHERITED 128 /* the flow was taken over from a peer */
 
-/* The cache line behind the record of a flow that has an IPv6 address. */
+/* The full addresses of a flow that has an IPv6 address. They take the cache line after its record. */
 struct flow_addresses {
 	__u64 none; /* always 0, so that this line looks like a free record */
 	__be32 client[4];
@@ -152,18 +152,19 @@ WEIR_ASSERT_SIZE(struct flow_addresses, 64);
 #define FLOW_WAYS 30
 
 /*
- * The table is set-associative: a bucket has 30 ways, each for one record. A flow with an IPv6 address takes an even
- * way and the next one. The tags precede the records, nearly always in the same page, which saves a TLB miss.
+ * A bucket of the flow table. The table is set-associative, like a CPU cache: a bucket has 30 positions ("ways"), each
+ * for one record. A flow with an IPv6 address takes an even way and the next one. The tags precede the records, nearly
+ * always in the same page, which saves a TLB miss.
  */
 struct flow_bucket {
 	__u16 tag[FLOW_WAYS];	    /* bits of the hash of the client's address and port; 0: the way is free */
 	__u16 lru_clock;	    /* the highest lru_stamp so far */
 	__u8 inserts;		    /* counts insertions */
 	__u8 overflowed;	    /* not 0: some flows did not fit here, and are in the next bucket */
-	__u16 lru_stamp[FLOW_WAYS]; /* the lowest is evicted first, see flow/eviction.h */
+	__u16 lru_stamp[FLOW_WAYS]; /* the record with the lowest stamp is evicted first, see flow/eviction.h */
 	struct bpf_spin_lock lock;
 	struct flow flows[FLOW_WAYS];
-	__u64 pad[8]; /* with an even number of lines, the tags of all buckets would compete for the same cache sets */
+	__u64 pad[8]; /* makes the number of cache lines odd; otherwise the tags of all buckets would compete for the same cache sets */
 };
 WEIR_ASSERT_SIZE(struct flow_bucket, 2112);
 
@@ -177,7 +178,7 @@ WEIR_ASSERT_SIZE(struct flow_totals, 32);
 /* A TCP connection from a client to a target's own address, see flow/direct.h. */
 struct direct_connection {
 	__u32 seen;
-	__u32 syn_acknowledgment; /* the number that acknowledges the client's SYN */
+	__u32 syn_acknowledgment; /* the ACK number that acknowledges the client's SYN */
 	__u32 is_closing;	  /* the client has sent its FIN */
 };
 WEIR_ASSERT_SIZE(struct direct_connection, 12);
@@ -194,16 +195,19 @@ struct check {
 	__be32 target[4];
 	__be32 client[4]; /* only if VIP and target differ in family: this host's address in the VIP's family */
 	struct tunnel tunnel;
-	__u32 family; /* of the VIP */
-	/* The data path writes the rest. */
-	__be32 source[4]; /* of the socket */
-	__be32 sequence;  /* of its SYN */
+	__u32 family; /* the VIP's address family */
+	/* The data path writes the remaining fields. */
+	__be32 source[4]; /* the source address of the check's socket */
+	__be32 sequence;  /* the sequence number of the check's SYN */
 	__u16 has_begun;  /* the SYN has been sent */
-	__u16 has_ended;  /* another connection uses the port */
+	__u16 has_ended;  /* another connection has reused the port */
 };
 WEIR_ASSERT_SIZE(struct check, 80);
 
-/* Only a datagram's first fragment has ports. They are stored under this key for the later ones. */
+/*
+ * Identifies a fragmented datagram. Only its first fragment has ports, so they are stored under this key for the later
+ * fragments.
+ */
 struct fragment_key {
 	__be32 source[4];
 	__be32 destination[4];

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The flow table, and the maps with other state of connections. maps.h has the rules. */
+/* The flow table, and the other maps with connection state. See maps.h for the conventions. */
 #ifndef WEIR_ABI_FLOW_MAPS_H
 #define WEIR_ABI_FLOW_MAPS_H
 
@@ -24,8 +24,8 @@ struct {
 } flows SEC(".maps");
 
 /*
- * Holds the index of source ports, see flow/port_index.h. The node creates the index for the first listener with source
- * NAT, so other nodes spend no memory on it. Writer: the node; the data path writes the index itself.
+ * Holds the index of source ports, see flow/port_index.h. The node creates the index only when a listener needs source
+ * NAT, so a node without one spends no memory on it. Writer: the node for this outer map, the data path for the index.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY_OF_MAPS);
@@ -67,7 +67,7 @@ struct {
 	__type(value, struct expiry);
 } expiry_state SEC(".maps");
 
-/* By the key of the target's packets. Writer: data path. */
+/* The connections that bypass the VIP (flow/direct.h), keyed by the target's packets. Writer: data path. */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
 	__uint(max_entries, 16384);
@@ -91,7 +91,7 @@ struct {
 	__type(value, struct fragment);
 } fragments SEC(".maps");
 
-/* Writer: the node for the interface, the data path for the rest. */
+/* The state of the fragment queue. Writers: the node for the field "interface", the data path for the rest. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, 1);
@@ -107,7 +107,7 @@ struct {
 	__type(value, __u32);
 } hello_program SEC(".maps");
 
-/* Writer: the node for the secret and the interface, the data path for the rest. */
+/* The global state of delayed binding. Writers: the node for "key" and "interface", the data path for the rest. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, 1);

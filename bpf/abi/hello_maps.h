@@ -16,7 +16,7 @@ struct {
 	__type(value, struct hello_set);
 } hello_sets SEC(".maps");
 
-/* By set and way. */
+/* The connections that wait for a target, indexed by set and way. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, (HELLO_SETS * HELLO_WAYS));
@@ -24,7 +24,7 @@ struct {
 	__type(value, struct hello);
 } hellos SEC(".maps");
 
-/* By flow id, see sni/route_mark.h. The node sets the size. */
+/* The SNI route of each flow, by flow id, see sni/route_mark.h. The node sets the size. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, WEIR_CONNECTIONS);
@@ -33,8 +33,8 @@ struct {
 } route_marks SEC(".maps");
 
 /*
- * By proxy * 2 + (IPv6 ? 1 : 0), modulo the size. Proxies that share an element offer only options that all their
- * targets accept.
+ * The TCP options that each proxy's targets accept. The index is proxy * 2 + (IPv6 ? 1 : 0), modulo the size. Proxies
+ * that share an element offer only options that all their targets accept.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);

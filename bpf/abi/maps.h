@@ -67,7 +67,7 @@ struct {
 	__type(value, struct connection_counts);
 } zero_counts SEC(".maps");
 
-/* By proxy. Writer: data path; the node removes the elements of removed proxies. */
+/* The outcomes of reading hellos, by proxy. Writer: data path; the node removes the elements of removed proxies. */
 struct {
 	__uint(type, BPF_MAP_TYPE_PERCPU_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);
@@ -76,7 +76,7 @@ struct {
 	__type(value, struct hello_counts);
 } hello_counts SEC(".maps");
 
-/* By target. Writers: the data path for the counts, the node for the limits. */
+/* The load of each target, by target index. Writers: the data path for the counts, the node for the limits. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(map_flags, BPF_F_MMAPABLE);
@@ -94,7 +94,10 @@ struct {
 	__type(value, __u64);
 } turns SEC(".maps");
 
-/* Writers: data path; the node adds the entries of peers, and removes expired entries. */
+/*
+ * The table that binds clients to servers. Writers: data path; the node adds the entries of peers, and removes expired
+ * entries.
+ */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);
@@ -103,7 +106,7 @@ struct {
 	__type(value, struct persistence);
 } persistence SEC(".maps");
 
-/* These two are caches, in which a later element replaces an earlier one. Writer: data path. */
+/* first_choices and saved_syns are caches: on a collision, the new element replaces the old. Writer: data path. */
 #define FIRST_CHOICES 8192
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
@@ -144,7 +147,7 @@ struct {
 	__type(value, struct shadow_state);
 } shadow_state SEC(".maps");
 
-/* By the owner's number. Writer: the node. */
+/* The peers that own shadows, by owner number. Writer: the node. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, SHADOW_OWNERS);
@@ -165,7 +168,10 @@ struct {
 	__type(value, struct flow_order);
 } flow_orders SEC(".maps");
 
-/* The scratch memory of weir_order. A packet may interrupt that program, and uses the per-CPU one. */
+/*
+ * The scratch memory of weir_order. It cannot use the per-CPU scratch map, because a packet may interrupt it and
+ * overwrite that.
+ */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, 1);
@@ -173,7 +179,7 @@ struct {
 	__type(value, struct scratch);
 } order_scratch SEC(".maps");
 
-/* Events for the node. Waking it would cost a packet 765 ns, so it polls every few milliseconds. */
+/* Events for the node. A wakeup would add 765 ns to a packet, so the node polls every few milliseconds. */
 struct {
 	__uint(type, BPF_MAP_TYPE_RINGBUF);
 	__uint(max_entries, 4194304);

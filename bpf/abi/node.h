@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The host's interfaces, the settings, the events for the node, and the state of expiry. abi.h has the rules. */
+/*
+ * The host's interfaces, the settings, the events for the node, and the state of expiry. See abi.h for the layout
+ * rules.
+ */
 #ifndef WEIR_ABI_NODE_H
 #define WEIR_ABI_NODE_H
 
@@ -12,10 +15,10 @@ enum link_flag {
 	LINK_REDIRECT = 1, /* accepts frames that XDP redirects */
 	LINK_SCATTERED = 2, /* also accepts frames in several buffers */
 	LINK_STACKED = 4, /* receives its packets through other interfaces: a VLAN device, a bridge or a bond */
-	LINK_UNTAGS = 8, /* its NIC strips VLAN tags before XDP runs, and it or its bond has VLAN devices */
+	LINK_UNTAGS = 8, /* the NIC strips VLAN tags before XDP runs, and there are VLAN devices on this interface or its bond */
 	LINK_OURS = 16, /* runs one of our XDP programs */
 	LINK_TRANSLATES = 32, /* weir_egress translates the replies that the stack sends through it */
-	LINK_STANDBY = 64, /* an inactive member of a bond; flooded frames also arrive at the active one */
+	LINK_STANDBY = 64, /* an inactive member of a bond; the active member also receives the frames that a switch floods */
 };
 
 /* An interface, by its index. */
@@ -28,7 +31,7 @@ WEIR_ASSERT_SIZE(struct link, 8);
 /* An interface that has lost its listeners, and stays attached only for their connections. */
 struct retiring_link {
 	__u32 interface;
-	__u32 proxy; /* 0 in the entry that the data path looks up; other entries record the former proxies, for a restart */
+	__u32 proxy; /* 0 in the entry that the data path looks up; the other entries remember the former proxies' IDs across a restart */
 };
 WEIR_ASSERT_SIZE(struct retiring_link, 8);
 
@@ -46,7 +49,7 @@ struct own_address {
 };
 WEIR_ASSERT_SIZE(struct own_address, 20);
 
-/* The MAC of another server of a VIP with direct server return, see endpoint.h. */
+/* With direct server return, the MAC of another server behind the same VIP, see endpoint.h. */
 struct server_mac {
 	__be32 vip[4];
 	__u8 mac[6];
@@ -63,37 +66,39 @@ enum settings_flag {
 	SETTINGS_TOTALS = 2, /* count the packets and bytes of each flow */
 	SETTINGS_LIMIT_SOURCES = 4, /* limit the new connections of each client */
 	SETTINGS_LIMIT_TARGETS = 8, /* limit the new connections to each target */
-	SETTINGS_PROVEN_SOURCES = 16, /* with LIMIT_SOURCES: charge only completed handshakes */
-	SETTINGS_PROVEN_TARGETS = 32, /* the same with LIMIT_TARGETS */
+	SETTINGS_PROVEN_SOURCES = 16, /* with LIMIT_SOURCES: only completed handshakes count against the limit */
+	SETTINGS_PROVEN_TARGETS = 32, /* with LIMIT_TARGETS: only completed handshakes count against the limit */
 	SETTINGS_KEYED = 64, /* select targets with hash_key */
 	SETTINGS_PROTECT = 128, /* drop clients' packets that go straight to targets, see output/guard.h */
 	SETTINGS_LIMIT_CONNECTIONS = 256, /* some target has :max-connections */
 	SETTINGS_RETIRING = 512, /* the map retiring_links has entries */
 };
 
-/* The only element of its map. The node writes it while packets pass. Times are in jiffies. */
+/*
+ * The global settings of the data path. The node updates them while packets are being forwarded. Times are in jiffies.
+ */
 struct settings {
 	__u32 generation; /* raised when links, routes or neighbours change, which invalidates cached hops */
 	__u32 flags;	  /* enum settings_flag */
 	__u32 hz;	  /* jiffies in a second */
-	__u32 buckets;	  /* of the flow table */
+	__u32 buckets;	  /* the number of buckets in the flow table */
 	__u64 table_key;  /* the secret of the flow table's hash; it lives as long as the table */
 	__u32 special_interfaces;  /* bit n: an interface with index n modulo 32 strips tags or is in a bond */
-	__u32 seed;	  /* of the hash that selects targets; the same on all nodes of a cluster */
+	__u32 seed;	  /* the seed of the hash that selects targets; the same on all nodes of a cluster */
 	__u32 established_timeout;
 	__u32 udp_timeout;
 	__u32 syn_timeout;
 	__u32 closing_timeout;
 	__u32 max_flows;	  /* the limit for this node's flows, and separately for shadows */
-	__u32 high_watermark;	  /* from this many flows on, UDP is not confirmed; from this many TCP flows on, a client's RST is trusted */
-	__u32 trace_until;   /* packets are traced until then, see trace.h; 0: none are */
+	__u32 high_watermark;	  /* with this many flows, no more UDP flows are confirmed; with this many TCP flows, a client's RST is trusted */
+	__u32 trace_until;   /* packets are traced until this time, see trace.h; 0: tracing is off */
 	__u32 replicates;    /* not 0: this node sends its flows to peers, which need EVENT_CLOSE_FLAGS */
-	__u32 no_vips[4]; /* bit n: no listener and no source has or had an address whose bytes XOR to n modulo 128 */
+	__u32 no_vips[4]; /* a filter: bit n is set if no current or former VIP or source address has bytes that XOR to n modulo 128 */
 	__u32 source_rate; /* with SETTINGS_LIMIT_SOURCES: a client's new connections per second */
-	__u32 source_burst; /* the bucket size of that limit */
-	__u32 target_rate; /* with SETTINGS_LIMIT_TARGETS: the same for a target */
+	__u32 source_burst; /* the size of a client's token bucket */
+	__u32 target_rate; /* with SETTINGS_LIMIT_TARGETS: a target's new connections per second */
 	__u32 target_burst;
-	__u32 expiry_paused_until;	  /* expiry pauses until then, while flows are copied to other maps; 0: no pause */
+	__u32 expiry_paused_until;	  /* expiry pauses until this time, while flows are copied to other maps; 0: no pause */
 	__u32 port_sets;  /* the size of the index of source ports; 0: there is none */
 	__u64 ranges;	  /* bit n: a listener's port range overlaps the ports 1024 n to 1024 n + 1023 */
 	__u64 hash_key[2]; /* with SETTINGS_KEYED: a secret, the same on all nodes of a cluster */
@@ -102,9 +107,9 @@ struct settings {
 	__u32 ports_count;
 	__u32 port_share;  /* this node uses the ports with port % port_shares == port_share */
 	__u32 port_shares;
-	__u32 route_interface; /* stands in for interfaces that do not forward, see output/next_hop.h; 0: there is none */
-	__u32 proxy_options;   /* not 0: the map of that name has elements */
-	__u32 tcp_retention; /* while there is room, an idle flow is kept at least this long */
+	__u32 route_interface; /* used in route lookups instead of an interface that has forwarding off, see output/next_hop.h; 0: none */
+	__u32 proxy_options;   /* not 0: the map "proxy_options" has elements */
+	__u32 tcp_retention; /* an idle flow is kept at least this long, while the table has spare capacity */
 	__u32 udp_retention;
 	__u64 local_macs[LOCAL_MAC_SLOTS]; /* caches one element of the map local_macs for each interface, by its index modulo 16 */
 };
@@ -113,7 +118,7 @@ WEIR_ASSERT_SIZE(struct settings, 296);
 /* The veth pair in which fragments wait for the first one of their datagram, see output/fragment_queue.h. */
 struct waiting_line {
 	__u32 interface; /* the end that fragments are sent to; 0: there is no queue */
-	__u32 fragments; /* how many packets are waiting, including segments that wait for a PROXY header; the node resets it when it creates the pair */
+	__u32 fragments; /* the number of queued packets, including segments that wait for a PROXY header; the node resets it when it creates the veth pair */
 	__u32 seen;	 /* when a fragment was last queued */
 };
 WEIR_ASSERT_SIZE(struct waiting_line, 12);
@@ -127,7 +132,7 @@ enum event_type {
 
 /* Reports a change of a flow. The addresses are those that the client sees, and the target is given by its index. */
 struct event {
-	__u64 time; /* of the report, in nanoseconds of the monotonic clock */
+	__u64 time; /* the time of the report, in nanoseconds of the monotonic clock */
 	__u64 packets[2];
 	__u64 bytes[2];
 	__be32 client[4];
@@ -144,10 +149,10 @@ struct event {
 	__u8 family;
 	__u8 flags; /* enum flow_flag */
 	__u32 offset; /* the sequence offset of a spliced flow, else 0 */
-	__u8 scales;  /* this and the next two as in struct flow */
+	__u8 scales;  /* scales, mode and source_port are as in struct flow */
 	__u8 mode;
 	__be16 source_port;
-	__be32 source[4]; /* with a source port: the address that the target sees */
+	__be32 source[4]; /* if source_port is set: the source address that the target sees */
 	struct tunnel tunnel;
 };
 WEIR_ASSERT_SIZE(struct event, 128);
@@ -156,12 +161,12 @@ WEIR_ASSERT_SIZE(struct event, 128);
 struct expiry {
 	struct bpf_timer timer;
 	__s64 flows;	 /* records of this node's own flows, from their confirmation until they are freed */
-	__s64 datagrams; /* those among them that may be forged, see is_forgeable() */
+	__s64 datagrams; /* how many of these flows could have a forged client address, see is_forgeable() */
 	__u64 expired;	 /* flows that were freed since the map was created */
 	__u64 slices;	 /* how often the timer has fired */
 	__u64 rounds;	 /* how often the whole table was walked */
-	__u32 half_open; /* half-open flows and guests that the last round found */
-	__u32 counting;	 /* the same for the current round, so far */
+	__u32 half_open; /* the half-open flows and guests that the last complete walk found */
+	__u32 counting;	 /* the half-open flows and guests that the current walk has found so far */
 	__u32 cursor;	 /* the next bucket */
 	__u32 jiffies;	 /* when the last slice ran; user space cannot read jiffies itself */
 	__s64 unmarked;	 /* after ORDER_PROBE_ALL: the number of buckets whose idle TCP flows are not yet marked for endpoint probes */

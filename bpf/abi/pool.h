@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The structs for target selection other than by hash: loads, access lists, persistence and retries. abi.h has the
- * rules.
+ * The structs for target selection other than by hash: loads, access lists, persistence and retries. See abi.h for the
+ * layout rules.
  */
 #ifndef WEIR_ABI_POOL_H
 #define WEIR_ABI_POOL_H
@@ -15,15 +15,15 @@ struct load {
 	__s32 active;	  /* open connections, see is_open() in flow/state.h */
 	__u32 limit;	  /* :max-connections; 0: none. The node writes it */
 	__u32 second;	  /* the time of the last SYN, in seconds */
-	__s32 pending[2]; /* handshakes that began in that second and in the one before, and are not complete */
+	__s32 pending[2]; /* incomplete handshakes that began in the second of the last SYN, and in the second before */
 	__u32 pad[11];
 };
 WEIR_ASSERT_SIZE(struct load, 64);
 
 /* A prefix of :allow or :deny. The map's value is nonzero for :allow. */
 struct access_key {
-	__u32 prefix_length; /* ACCESS_BITS + the prefix's own */
-	__u32 list[2];	     /* as in struct service */
+	__u32 prefix_length; /* ACCESS_BITS + the length of the address prefix */
+	__u32 list[2];	     /* identifies the list, as service.access_list does */
 	__u32 family;
 	__be32 client[4];
 };
@@ -31,13 +31,13 @@ WEIR_ASSERT_SIZE(struct access_key, 32);
 
 #define ACCESS_BITS 96
 
-/* The options of a proxy that also apply to flows, which know only their proxy's number. */
+/* The proxy options that existing flows need. A flow looks them up by its proxy's ID. */
 struct proxy_options {
-	__u32 established_timeout_sec; /* this and the next: 0 for the global timeout */
+	__u32 established_timeout_sec; /* for both timeouts, 0 means that the global one applies */
 	__u32 udp_timeout_sec;
 	__u32 persistence_group;       /* a hash of the group's name, so it is equal on all nodes */
-	__u32 persistence_timeout_sec; /* 0: clients are not stored */
-	__u16 persistence_prefix[2];   /* of IPv4 and of IPv6 */
+	__u32 persistence_timeout_sec; /* 0: the proxy does not use the persistence table */
+	__u16 persistence_prefix[2];   /* the prefix lengths for IPv4 and IPv6 clients */
 };
 WEIR_ASSERT_SIZE(struct proxy_options, 20);
 
@@ -56,13 +56,13 @@ struct persistence {
 	__u16 family;  /* 0: an operator has cleared the entry */
 	__u32 since;   /* when the client's latest connection began, or when it was cleared */
 	__u32 expires;
-	__u32 changed; /* the last change on this node, used for replication */
+	__u32 changed; /* the time of the last change on this node, used for replication */
 };
 WEIR_ASSERT_SIZE(struct persistence, 32);
 
-/* The target of a client that is not stored yet, while its first handshakes are under way. */
+/* Caches the target of a client that has no persistence entry yet, while its first handshakes are in progress. */
 struct first_choice {
-	__u32 client; /* a hash of its struct persistence_key */
+	__u32 client; /* a hash of the client's struct persistence_key */
 	__u16 target;
 	__u16 second;
 };

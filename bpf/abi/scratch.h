@@ -11,22 +11,22 @@
 /* clang-format off */
 
 /*
- * A parsed packet. It has offsets and no pointers, so that the verifier continues with one state and not with one for each path
- * through the headers.
+ * A parsed packet. It stores offsets instead of pointers, because with pointers the verifier would check the rest of
+ * the program once for each path through the headers.
  */
 struct packet {
 	struct flow_key key;
-	__be32 identification; /* of a fragment */
-	__u32 bytes;	       /* of the IP packet, by its own header */
+	__be32 identification; /* the IP identification, if the packet is a fragment */
+	__u32 bytes;	       /* the length of the IP packet, according to its header */
 	__u32 interface;       /* the incoming interface; at egress, the outgoing one */
 	__u16 network;	       /* offset of the IP header */
 	__u16 transport;       /* offset of the transport header */
 	__u8 family;
 	__u8 flags;	       /* enum packet_flag */
 	__u8 tcp_flags;
-	__u8 ttl;	       /* or hop limit */
+	__u8 ttl;	       /* the IPv4 TTL or the IPv6 hop limit */
 	__u8 egress;	       /* the kernel has routed the packet, so only replies are translated */
-	__u8 transport_length; /* of that header, if parse_any() has read it */
+	__u8 transport_length; /* the length of the transport header, if parse_any() has read it */
 	__u16 gso_size;	       /* with PACKET_GSO: the payload of each segment */
 };
 WEIR_ASSERT_SIZE(struct packet, 64);
@@ -42,11 +42,11 @@ WEIR_ASSERT_SIZE(struct flow_home, 8);
 /* A flow outside the table: the key of a lookup, and then the copy of the record that was found. */
 struct flow_entry {
 	struct flow flow;
-	struct flow_addresses addresses; /* of either family */
+	struct flow_addresses addresses; /* the full addresses, for IPv4 too */
 	struct flow_home home;
-	__s32 id;	 /* where the record probably is; lookups try it first */
+	__s32 id;	 /* the likely id of the record; lookups try it first */
 	__u16 states;	 /* a bit for each enum flow_state in which the table may have a record of this client's port */
-	__u16 direction; /* of the packet that the key was made from */
+	__u16 direction; /* the enum direction of the packet that the key was built from */
 };
 WEIR_ASSERT_SIZE(struct flow_entry, 144);
 
@@ -66,7 +66,7 @@ struct rewrite {
 	struct end_rewrite source;
 	struct end_rewrite destination;
 	struct hop hop;
-	__u32 sequence_offset; /* this and the next four are copies from struct flow */
+	__u32 sequence_offset; /* sequence_offset, target, scales, mode and tunnel are copied from struct flow */
 	__u16 target;
 	__u8 scales;
 	__u8 mode;
@@ -80,20 +80,20 @@ WEIR_ASSERT_SIZE(struct rewrite, 112);
 /* The packet that an ICMP error quotes. */
 struct quote {
 	struct flow_key key; /* reversed: the key that an answer to the quoted packet would have */
-	__u16 network;	     /* offsets of its headers */
+	__u16 network;	     /* network and transport are the offsets of the quoted packet's headers */
 	__u16 transport;
 	__u32 pad;
 };
 WEIR_ASSERT_SIZE(struct quote, 48);
 
-/* The table of a new flow's group, and the flow's slot in it. */
+/* The Maglev table of a new flow's group, and the flow's slot in that table. */
 struct choice {
 	struct group slice;
 	__u32 slot; /* relative to slice.offset */
 	__u32 group;
-	__u16 is_by_client; /* the client's address alone has chosen the slot */
+	__u16 is_by_client; /* the slot was chosen by the client's address alone */
 	__u16 has_turn;	    /* round robin has chosen the slot, see select/pool.h */
-	__u32 client;	    /* not 0: the client has no persistence entry yet, and this is the key of its struct first_choice */
+	__u32 client;	    /* if the client has no persistence entry yet, the key of its struct first_choice; else 0 */
 };
 WEIR_ASSERT_SIZE(struct choice, 24);
 
@@ -107,11 +107,11 @@ struct scratch {
 		__u16 reason;	/* enum reason: why the packet is refused, now or if STEP_RESELECT fails */
 		__u16 obstacle; /* enum reason, with STEP_SEND: why the packet needs the kernel's help to leave */
 	};
-	__u8 may_be_request;	  /* by its destination, the packet may be a client's */
-	__u8 may_be_reply;	  /* by its source port, it may be a target's */
+	__u8 may_be_request;	  /* judging by its destination, the packet may come from a client */
+	__u8 may_be_reply;	  /* judging by its source port, the packet may come from a target */
 	struct service service;	  /* the listener that opens a flow */
 	struct choice choice;
-	struct flow_entry shadow; /* a peer's flow, while entry is needed for a second lookup */
+	struct flow_entry shadow; /* holds a peer's flow while "entry" is used for a second lookup */
 	struct quote quote;
 	struct port_choice ports;
 };

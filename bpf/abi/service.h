@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Listeners, routes and groups, which select the Maglev table for a new flow. abi.h has the rules. */
+/* Listeners, routes and groups, which select the Maglev table for a new flow. See abi.h for the layout rules. */
 #ifndef WEIR_ABI_SERVICE_H
 #define WEIR_ABI_SERVICE_H
 
@@ -23,13 +23,13 @@ struct range_key {
 	struct service_key listener;
 };
 WEIR_ASSERT_SIZE(struct range_key, 28);
-#define RANGE_BITS 176 /* of struct service_key before the port */
+#define RANGE_BITS 176 /* the number of bits before the port in struct service_key */
 
 /* Bits of service.flags and route.flags. */
 enum service_flag {
 	SERVICE_ROUTES = 1,	/* has source routes */
 	SERVICE_PERSISTENT = 2, /* the client's address alone chooses the target */
-	SERVICE_PICK_UP = 4,	/* picks up connections that began elsewhere; see SERVICE_HAS_VIP */
+	SERVICE_PICK_UP = 4,	/* adopts connections mid-stream that began elsewhere; see SERVICE_HAS_VIP */
 	SERVICE_SAME_PORT = 8,	/* has several ports; a target without a port gets the one that the client asked for */
 	SERVICE_REJECT = 16,	/* :when-no-target :reject */
 	SERVICE_SNI = 32,	/* TCP, and has SNI routes */
@@ -47,7 +47,10 @@ enum service_flag {
 	SERVICE_ACCESS = 131072, /* :allow or :deny */
 };
 
-/* Exactly the listeners with a VIP pick up connections. This is an alias, because the ABI hash includes the names of enum values. */
+/*
+ * A listener adopts connections mid-stream if and only if it has a VIP, so one flag serves for both. The second name is
+ * a macro, because renaming the enum value would change the ABI hash.
+ */
 #define SERVICE_HAS_VIP SERVICE_PICK_UP
 
 #define FAMILY_SOURCES 16
@@ -60,7 +63,7 @@ struct service {
 	__u32 access_list[2];	/* with SERVICE_ACCESS: a hash of the prefixes */
 	struct proxy_options options;
 	__u32 hello_timeout_ms; /* with SERVICE_SNI; 0: the default */
-	__u16 source_counts[2]; /* of IPv4 and of IPv6; 0: the data path chooses the address */
+	__u16 source_counts[2]; /* the number of IPv4 and of IPv6 source addresses; 0: the data path chooses the address */
 	__u32 gue_port;		/* with SERVICE_TUNNEL; 0: IP in IP */
 	__u8 sources[2 * FAMILY_SOURCES]; /* :source-addresses as indices in the map sources, one half for each family */
 };
@@ -68,7 +71,7 @@ WEIR_ASSERT_SIZE(struct service, 88);
 
 /* The key of a source route. All proxies and both families share one trie, so scope is proxy * 2, plus 1 for IPv6. */
 struct route_key {
-	__u32 prefix_length; /* 32 bits of scope + the route's own prefix */
+	__u32 prefix_length; /* 32 bits of scope + the length of the source prefix */
 	__be32 scope;
 	__be32 source[4];
 };
@@ -81,8 +84,8 @@ struct route {
 WEIR_ASSERT_SIZE(struct route, 8);
 
 /*
- * A Maglev table, as a slice of the map "slots". Group g has its IPv4 table at index 2 g, and its IPv6 table at 2 g +
- * 1.
+ * A Maglev table, as a slice of the map "slots". In the map "groups", group g has its IPv4 table at index 2 * g, and
+ * its IPv6 table at the next index.
  */
 struct group {
 	__u32 offset;
@@ -95,14 +98,14 @@ WEIR_ASSERT_SIZE(struct group, 8);
 /* The per-CPU buffer in which an RST or an ICMP error is built, see output/reject.h. */
 struct answer {
 	__u64 full_at; /* the token bucket that limits ICMP errors, see select/limit.h */
-	__u8 packet[ANSWER_LENGTHS + 120]; /* the IP packet; it has at most 1,280 bytes, but the verifier only sees a mask */
+	__u8 packet[ANSWER_LENGTHS + 120]; /* the IP packet, at most 1,280 bytes; the array is larger because the verifier bounds the length only by a bit mask */
 };
 WEIR_ASSERT_SIZE(struct answer, 2176);
 
 /*
- * The port filter has four bits for each port, in word port / 16 from bit 4 * (port % 16). A packet can be ours only if it goes to a
- * listener's port or comes from a target's port, so all others need no further lookup. Port 0 has the bits of targets that have no
- * port of their own.
+ * The bits of the port filter. Each port has four bits, in word port / 16, starting at bit 4 * (port % 16). A packet
+ * can be ours only if it goes to a listener's port or comes from a target's port, so all others need no further lookup.
+ * Targets that have no port of their own set the bits of port 0.
  */
 enum port_bit {
 	PORT_LISTENER_TCP = 1,

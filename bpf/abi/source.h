@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The source addresses and the index of source ports, for MODE_FULL_NAT. abi.h has the rules. */
+/* The source addresses and the index of source ports, for MODE_FULL_NAT. See abi.h for the layout rules. */
 #ifndef WEIR_ABI_SOURCE_H
 #define WEIR_ABI_SOURCE_H
 
@@ -19,7 +19,7 @@ enum source_number {
 struct port_slot {
 	__u32 flow;  /* the flow's id */
 	__be16 port; /* 0: the slot was never used */
-	__u16 rest;  /* high sequence bits and start of the target's TIME-WAIT, see mode/source_port.h; 0: none */
+	__u16 rest;  /* for the target's TIME-WAIT: the high bits of the sequence number, and the start time, see mode/source_port.h; 0: none */
 };
 WEIR_ASSERT_SIZE(struct port_slot, 8);
 
@@ -28,7 +28,7 @@ WEIR_ASSERT_SIZE(struct port_slot, 8);
 struct port_set {
 	struct port_slot slots[PORT_SLOTS];
 	__u32 reservations; /* counts the slots that were reserved here */
-	__u32 proof;	    /* marks the last client address of this set that answered a challenge, see flow/syn_challenge.h */
+	__u32 proof;	    /* a hash of the last client address in this set that answered a SYN challenge, see flow/syn_challenge.h */
 };
 WEIR_ASSERT_SIZE(struct port_set, 128);
 
@@ -58,10 +58,10 @@ WEIR_ASSERT_SIZE(struct port_offer, 8);
 /* What the search for a source port has found so far. */
 struct port_choice {
 	struct port_offer cheapest;
-	struct port_offer oldest; /* the longest idle among the ports of half-open flows */
+	struct port_offer oldest; /* of the ports that half-open flows hold, the one that has been idle the longest */
 	__u32 half_open;	  /* how many tries found a half-open flow */
-	__u32 sequence;		  /* of the new flow's SYN */
-	__u32 flooded[FLOODED_TARGETS]; /* outlives the packet: when this CPU last found a target's ports flooded */
+	__u32 sequence;		  /* the sequence number of the new flow's SYN */
+	__u32 flooded[FLOODED_TARGETS]; /* when this CPU last found a target's source ports exhausted by a flood; kept from packet to packet */
 };
 WEIR_ASSERT_SIZE(struct port_choice, 88);
 

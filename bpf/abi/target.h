@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Targets, with their next hops and counters. abi.h has the rules. */
+/* Targets, with their next hops and counters. See abi.h for the layout rules. */
 #ifndef WEIR_ABI_TARGET_H
 #define WEIR_ABI_TARGET_H
 
@@ -8,7 +8,7 @@
 /* clang-format off */
 
 /* hop.interface is the index of an interface. If one of these bits is set, only TC can send there. */
-#define HOP_BY_TC 0x40000000u	     /* the interface takes no XDP frames */
+#define HOP_BY_TC 0x40000000u	     /* the interface does not accept frames that XDP redirects */
 #define HOP_NO_NEIGHBOUR 0x80000000u /* the MAC is unknown: the kernel resolves it, and the next packet repeats the lookup */
 #define HOP_NUMBER 0x3fffffffu
 
@@ -22,7 +22,7 @@ struct hop {
 	__u32 interface;
 	__u8 destination_mac[6];
 	__u8 source_mac[6];
-	__u16 mtu;	  /* of the path, in IP bytes; 0: not known */
+	__u16 mtu;	  /* the path MTU, in bytes of the IP packet; 0: not known */
 	__u16 reason;	  /* with HOP_STACK: an enum reason */
 	__u32 generation; /* settings.generation at the time of the lookup */
 };
@@ -39,9 +39,9 @@ struct target {
 	__be32 address[4];
 	__be16 port; /* 0: keep the client's destination port */
 	__u8 family;
-	__u8 source;	    /* this host's address on the route to it, as an index in the map sources; 0: not known */
-	__u32 interface;    /* of a link-local target's zone, else 0 */
-	__u32 network_bits; /* the prefix length of its network, if this host is on that link; else 0 */
+	__u8 source;	    /* this host's address on the route to the target, as an index in the map "sources"; 0: not known */
+	__u32 interface;    /* for a link-local target, the interface of its zone; else 0 */
+	__u32 network_bits; /* the prefix length of the target's network, if this host is directly connected to it; else 0 */
 	__u32 pad;
 };
 WEIR_ASSERT_SIZE(struct target, 32);
@@ -57,24 +57,24 @@ WEIR_ASSERT_SIZE(struct target_key, 20);
 #define PROXY_SLOTS 2
 
 /*
- * Per CPU. The fields that each packet touches come first. The sums over all CPUs are exact, but active and half_open may be
- * negative on a single one.
+ * The per-CPU counters of a target. The fields that each packet touches come first. The sums over all CPUs are exact,
+ * but "active" and "half_open" may be negative on a single CPU.
  */
 struct target_counters {
 	__u64 packets[2]; /* by enum direction */
 	__u64 bytes[2];
-	struct hop hop;	  /* to the target; its flows share it, and it is looked up once a second */
-	__u32 hop_checked; /* when it was looked up */
+	struct hop hop;	  /* the next hop to the target, shared by its flows and looked up once a second */
+	__u32 hop_checked; /* when the hop was looked up */
 	__u32 hop_arrival; /* the incoming interface of the packet that caused the lookup */
 	__u32 proxies[PROXY_SLOTS]; /* the first proxies with traffic to this target, see count_traffic(); 0: a free slot */
 	struct flow_totals proxy_traffic[PROXY_SLOTS]; /* the packets and bytes of each of these proxies */
 	__u64 connections;	  /* confirmed flows */
 	__s64 active;		  /* established and closing flows; struct load has the open connections */
-	__s64 half_open;	  /* not confirmed, or guests */
-	__u64 syns;		  /* new TCP connections sent there, without retransmissions */
-	__u64 handshakes;	  /* completed */
-	__u64 handshake_resets;	  /* answered by RST */
-	__u64 handshake_timeouts; /* not completed in time */
+	__s64 half_open;	  /* unconfirmed flows, including guests */
+	__u64 syns;		  /* new TCP connections sent to the target, not counting retransmissions */
+	__u64 handshakes;	  /* completed handshakes */
+	__u64 handshake_resets;	  /* SYNs that the target answered with an RST */
+	__u64 handshake_timeouts; /* handshakes that were not completed in time */
 	__u64 early_resets;	  /* RST by the target within a second of the handshake */
 };
 WEIR_ASSERT_SIZE(struct target_counters, 200);
@@ -92,12 +92,15 @@ struct connection_key {
 };
 WEIR_ASSERT_SIZE(struct connection_key, 8);
 
-/* The flows of a proxy at a target, per CPU. The sums over all CPUs are exact, but may be negative on a single one. */
+/*
+ * The per-CPU flow counts for one proxy and one target. The sums over all CPUs are exact, but a single CPU's count may
+ * be negative.
+ */
 struct connection_counts {
 	__u64 opened; /* confirmed flows */
 	__s64 active; /* established and closing flows */
 	__s64 open;   /* open connections, see is_open() in flow/state.h */
-	__s64 ports;  /* established flows with a source port of this host, which no new flow can take */
+	__s64 ports;  /* established flows that hold a source port of this host, so that no new flow can use it */
 	struct flow_totals traffic; /* used only if the proxy has no slot in target_counters.proxy_traffic */
 };
 WEIR_ASSERT_SIZE(struct connection_counts, 64);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* How many confirmed flows the table holds, and when expiry may end them. */
+/* The limits on the number of confirmed flows, and the check whether expiry is paused. */
 #ifndef WEIR_FLOW_CAPACITY_H
 #define WEIR_FLOW_CAPACITY_H
 
@@ -10,20 +10,20 @@ static __always_inline bool is_full(const struct expiry *expiry, const struct se
 	return expiry && expiry->flows >= settings->max_flows;
 }
 
-/* Whether a flow can be confirmed without a proof of its client's address. */
+/* Whether a flow can be confirmed even if its client address is forged. */
 static __always_inline bool is_forgeable(const struct flow *flow)
 {
 	return flow->protocol == IPPROTO_UDP || flow->mode & MODE_DSR;
 }
 
-/* Forgeable flows get at most half of the table, and nothing above the high watermark. */
+/* Whether the table is full for forgeable flows. They get at most half of it, and no space above the high watermark. */
 static __always_inline bool is_full_for_forgeable(const struct expiry *expiry, const struct settings *settings)
 {
 	return expiry &&
 	       (expiry->flows >= settings->high_watermark || expiry->datagrams >= settings->high_watermark / 3 * 2);
 }
 
-/* Counts records of this node's own flows, from their confirmation until they are freed. */
+/* Adjusts the count of this node's own flows. A flow counts from its confirmation until its record is freed. */
 static __always_inline void count_flows(struct expiry *expiry, bool forgeable, __s64 by)
 {
 	if (!expiry)
@@ -34,8 +34,8 @@ static __always_inline void count_flows(struct expiry *expiry, bool forgeable, _
 }
 
 /*
- * Expiry pauses while flows are copied to other maps, because a flow would end in one table and live on in the other. The pause is
- * bounded, in case the process that asked for it dies.
+ * Whether expiry is paused. It pauses while flows are copied to other maps, because a flow could otherwise expire in
+ * one table and survive in the other. The pause has a time limit, in case the process that requested it dies.
  */
 static __always_inline bool is_expiry_paused(const struct settings *settings, __u32 now)
 {

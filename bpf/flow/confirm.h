@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Confirms a half-open flow or promotes a shadow, in place. Other records of the same client's port may conflict with it: earlier
- * flows to the same VIP, and flows to the same target through another VIP.
+ * Confirms a half-open flow or promotes a shadow, in place. Other records with the same client address and port may
+ * conflict with it: earlier flows to the same VIP, and flows to the same target through another VIP.
  */
 #ifndef WEIR_FLOW_CONFIRM_H
 #define WEIR_FLOW_CONFIRM_H
@@ -14,8 +14,8 @@
 enum confirm_result {
 	CONFIRM_DONE,
 	CONFIRM_AFTER_CLEANUP, /* another record must be removed first */
-	CONFIRM_ALREADY,       /* another CPU was faster */
-	CONFIRM_REPLY_TAKEN, /* the target serves this client's port for another VIP, so its replies would be ambiguous */
+	CONFIRM_ALREADY,       /* another CPU has already confirmed the flow */
+	CONFIRM_REPLY_TAKEN, /* replies would be ambiguous: this client port reaches the target through another VIP */
 	CONFIRM_TABLE_FULL,
 };
 
@@ -41,18 +41,21 @@ static __always_inline void remove_obsolete(__u32 id, __u64 word)
 {
 	if (is_in(HALF_OPEN | SHADOWED, state_of(word)))
 		remove_duplicate(id, word);
-	else /* A target that accepts the new flow has forgotten a confirmed one. */
+	else /* A confirmed flow is stale, because its target has accepted the new one. */
 		flow_change(id, word, state_of(word) == FLOW_REPLACED ? ON_FORGET : ON_END, 0);
 }
 
 struct conflicts {
 	enum confirm_result result;
-	__u32 unevictable; /* confirmed flows and shadows whose tag is that of the entry's client */
-	__u64 obsolete_word; /* with CONFIRM_AFTER_CLEANUP: the first word and the id of a record that must go */
+	__u32 unevictable; /* the confirmed flows and shadows that have the same tag as the entry */
+	__u64 obsolete_word; /* with CONFIRM_AFTER_CLEANUP: the first word and id of the record to remove */
 	__u64 obsolete;
 };
 
-/* Returns how the record in a way, with this first word, conflicts with a flow that is about to be confirmed. */
+/*
+ * Returns how a record conflicts with the entry's flow, which is about to be confirmed. word is the record's first
+ * word.
+ */
 static __always_inline enum confirm_result conflict_with(const struct flow_bucket *bucket, __u64 way, __u64 word,
 							 const struct flow_entry *entry)
 {
@@ -71,7 +74,7 @@ static __always_inline enum confirm_result conflict_with(const struct flow_bucke
 	return state == FLOW_ESTABLISHED ? CONFIRM_REPLY_TAKEN : CONFIRM_AFTER_CLEANUP;
 }
 
-/* Adds one record to the conflicts. */
+/* Checks the record with this id against the entry, and updates *conflicts. */
 __noinline int check_conflict(struct flow_entry *entry, __u32 id, struct conflicts *conflicts)
 {
 	const struct flow_bucket *bucket = bucket_of(id);
@@ -91,7 +94,7 @@ __noinline int check_conflict(struct flow_entry *entry, __u32 id, struct conflic
 	return 0;
 }
 
-/* Adds the conflicts in one bucket, and returns whether the bucket has overflowed into the next. */
+/* Checks one bucket for conflicts with the entry, and returns whether the bucket has overflowed into the next. */
 __noinline bool check_bucket_conflicts(struct flow_entry *entry, __u32 index, struct conflicts *conflicts)
 {
 	const struct flow_bucket *bucket = bucket_find(index);
@@ -107,8 +110,9 @@ __noinline bool check_bucket_conflicts(struct flow_entry *entry, __u32 index, st
 }
 
 /*
- * A client's port may talk to every port of a range, and all these flows share a few buckets. UDP can be forged, so only this many
- * flows of one port are confirmed. Otherwise a few hundred would take the room of other clients.
+ * The most forgeable flows that are confirmed for one client address and port. One client port may send to every port
+ * of a listener's range, and all these flows hash to the same few buckets. Without a limit, a few hundred forged UDP
+ * flows would fill those buckets and lock out other clients.
  */
 #define UDP_FLOWS_OF_PORT 16
 
@@ -147,7 +151,7 @@ static __always_inline enum confirm_result prepare_confirm(struct flow_entry *en
 {
 	const struct expiry *expiry = expiry_find();
 
-	/* A shadow is not forged: its peer has confirmed it. */
+	/* A shadow is exempt from the limit for forgeable flows, because its owner has confirmed it. */
 	if (is_full(expiry, settings) || (is_forgeable(&entry->flow) && entry->flow.state != FLOW_SHADOWED &&
 					  is_full_for_forgeable(expiry, settings)))
 		return CONFIRM_TABLE_FULL;
@@ -168,7 +172,7 @@ static __always_inline void entry_confirm(struct flow_entry *entry, __u64 word)
 	if (flow->state == FLOW_SHADOWED)
 		probe_inherited(flow);
 	else if (flow->protocol !=
-		 IPPROTO_UDP) /* a later time would override the client's newer connections, see persistence.h */
+		 IPPROTO_UDP) /* a UDP flow keeps its time, or it would outrank newer connections in persistence.h */
 		flow->created = flow->seen;
 	flow->state = state_of(word);
 	flow->flags = flags_of(word);
@@ -212,8 +216,9 @@ static __always_inline enum confirm_result flow_confirm(struct flow_entry *entry
 }
 
 /*
- * Calls flow_confirm() for a packet, and counts the result. Without room, a half-open flow becomes a guest and a shadow stays the peer's. After
- * CONFIRM_REPLY_TAKEN the flow stays half open, and a later packet can confirm it once the other flow has ended.
+ * Calls flow_confirm() for a packet, and counts the result. If the table is full, a half-open flow becomes a guest and
+ * a shadow stays a shadow. After CONFIRM_REPLY_TAKEN the flow stays half open, and a later packet can confirm it once
+ * the conflicting flow has ended.
  */
 __noinline enum confirm_result confirm_by_packet(struct flow_entry *entry, __u64 word)
 {
@@ -239,7 +244,7 @@ __noinline enum confirm_result confirm_by_packet(struct flow_entry *entry, __u64
 	}
 	if (state == FLOW_SHADOWED)
 		count_reason(REASON_PROMOTED);
-	if (settings->flags & SETTINGS_TOTALS) /* reserves the memory, so that a lack of it shows at the flow's start */
+	if (settings->flags & SETTINGS_TOTALS) /* allocates now, so that a lack of memory is reported early */
 		totals_flush(entry->id, DIRECTION_FORWARD, 0);
 	return result;
 }

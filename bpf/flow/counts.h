@@ -7,7 +7,7 @@
 #include "flow/word.h"
 #include "select/load.h"
 
-/* This CPU's counts of a proxy at a target, which are created if there are none. NULL if there is no memory. */
+/* Returns this CPU's counts for a proxy and a target, and creates them if necessary. NULL if there is no memory. */
 static __always_inline struct connection_counts *connection_counts_of(__u32 proxy, __u32 target)
 {
 	struct connection_key key = { .proxy = proxy, .target = target };
@@ -18,7 +18,7 @@ static __always_inline struct connection_counts *connection_counts_of(__u32 prox
 		return counts;
 	zeros = bpf_map_lookup_elem(&zero_counts, &(__u32){ 0 });
 	if (zeros)
-		bpf_map_update_elem(&connections, &key, zeros, BPF_NOEXIST); /* another CPU may be first */
+		bpf_map_update_elem(&connections, &key, zeros, BPF_NOEXIST); /* another CPU may create it first */
 	counts = bpf_map_lookup_elem(&connections, &key);
 	if (!counts)
 		count_reason(REASON_NO_MEMORY);
@@ -62,7 +62,7 @@ static __always_inline void traffic_add(struct flow_totals *traffic, enum direct
 	traffic->bytes[direction] += bytes;
 }
 
-/* Counts a packet of a proxy that has no slot in the target's counters. It takes a free slot if there is one. */
+/* Counts a packet whose proxy has no slot in the target's counters yet. The proxy gets a free slot if there is one. */
 __noinline int count_traffic_without_slot(__u32 proxy, __u32 target, enum direction direction, __u32 bytes)
 {
 	struct target_counters *counters = counters_of(target);

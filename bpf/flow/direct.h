@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * A direct connection bypasses the VIP: it goes through this host to a target's own address. It has nothing to do with direct server
- * return. If the client uses the same port for
- * a VIP, the target's packets look alike for both. So TC records the clients' packets of direct connections as they pass.
+ * Tracks direct connections, which bypass the VIP: they go through this host to a target's own address. They are
+ * unrelated to direct server return. If a client uses the same port for a direct connection and for a VIP, the target's
+ * packets have the same addresses and ports in both. To tell them apart, TC records the clients' packets of direct
+ * connections.
  *
- * These records decide two cases. A target that answers a SYN with a bare ACK still has a connection of that port, most often in TIME-WAIT.
- * The client must see the ACK and reset it (RFC 9293 section 3.5.1), unless that would kill a direct connection. And a SYN-ACK that
- * answers a direct SYN must not be translated by a flow that is left over.
+ * The records are needed in two cases. First, a target that answers a SYN with a bare ACK still has a connection
+ * from that port, usually in TIME-WAIT. The client must receive the ACK and reset that connection (RFC 9293 section
+ * 3.5.1), unless it is a direct one. Second, a leftover flow must not translate a SYN-ACK that answers a direct SYN.
  */
 #ifndef WEIR_FLOW_DIRECT_H
 #define WEIR_FLOW_DIRECT_H
@@ -77,12 +78,12 @@ __noinline int direct_note(hook_context *context, struct scratch *scratch)
 }
 
 /*
- * Whether a target's packet is for a socket of this host. This host's direct connections pass no ingress hook, so they
- * are not recorded.
+ * Whether a target's packet is for a socket of this host. Direct connections that this host opens itself are not
+ * recorded, because their outgoing packets pass no ingress hook.
  */
 static __always_inline bool is_for_own_socket(hook_context *context, const struct packet *packet, struct flow_key *copy)
 {
-	struct bpf_sock_tuple *tuple = (void *)copy; /* for IPv6 it has the same layout */
+	struct bpf_sock_tuple *tuple = (void *)copy; /* an IPv6 tuple has the same layout as the key */
 	__u32 size = sizeof(tuple->ipv6), state;
 	struct bpf_sock *socket;
 

@@ -15,8 +15,9 @@ static __always_inline void entry_locate(struct flow_entry *entry, const struct 
 }
 
 /*
- * Reads the bucket's tags once, and leaves hints in entry->states and entry->id that spare later lookups the search. That helps if
- * the client has no record, as for a SYN, or one half-open record, as in the rest of the handshake. Otherwise each lookup searches.
+ * Reads the bucket's tags once, and leaves hints in entry->states and entry->id so that later lookups need not search.
+ * That works if the client has no record (a SYN), or only one half-open record (the rest of the handshake). In all
+ * other cases each lookup searches the bucket.
  */
 static __always_inline void entry_scan_tags(struct flow_entry *entry)
 {
@@ -73,7 +74,7 @@ static __always_inline void entry_assign(struct flow_entry *entry, __u32 index, 
 	entry->flow.target = index;
 }
 
-/* Copies the record in a way to an entry with the same client. */
+/* Copies a record from the bucket into an entry that already has the same client. */
 static __always_inline void entry_load(struct flow_entry *entry, const struct flow_bucket *bucket, __u64 way)
 {
 	entry->flow = bucket->flows[way];

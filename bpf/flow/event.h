@@ -82,12 +82,12 @@ __noinline int report_flow(__u32 id, enum event_type type, __u32 flags, __u32 ha
 	event->type = type;
 	event->flags |= flags;
 	event->handshake = handshake;
-	/* A wakeup would cost 765 ns, and the event itself costs 38. The node polls. */
+	/* A wakeup would cost 765 ns, against 38 ns for the event itself, so the node polls instead. */
 	bpf_ringbuf_submit(event, BPF_RB_NO_WAKEUP);
 	return 0;
 }
 
-/* Without this report, a peer would take a closed connection over as an established one. */
+/* Reports a FIN or RST for replication. Otherwise a peer would take over a closed connection as an established one. */
 static __always_inline void report_close_flags(__u32 id)
 {
 	const struct settings *settings = settings_find();

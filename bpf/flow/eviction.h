@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Chooses the way for a new record. A free way is taken first, then that of the half-open flow that was least recently used, then
- * that of a guest. Confirmed flows and shadows are never evicted. The choice takes no lock, and is checked again under the lock.
+ * Chooses the way (the position in a bucket) for a new record. A free way is preferred. Failing that, the least
+ * recently used half-open flow is evicted, and only then a guest. Confirmed flows and shadows are never evicted. The
+ * choice is made without the lock, and is checked again under the lock.
  */
 #ifndef WEIR_FLOW_EVICTION_H
 #define WEIR_FLOW_EVICTION_H
@@ -10,7 +11,7 @@
 
 /* Values of flow_bucket.lru_stamp, which is 0 for a free way. */
 #define LRU_MAX 0x7ffe
-#define LRU_GUEST 0x8000 /* a bit that makes guests be evicted after all half-open flows */
+#define LRU_GUEST 0x8000 /* set for guests, so that they are evicted after all half-open flows */
 #define LRU_NEVER 0xffff
 
 /* Marks the record in a way as just used. Needs the bucket's lock. */
@@ -34,7 +35,7 @@ static __always_inline bool is_evictable(const struct flow_bucket *bucket, __u64
 	return bucket->lru_stamp[way] != LRU_NEVER;
 }
 
-/* Lowers all stamps before the clock runs out, and keeps their order. Needs the bucket's lock. */
+/* Lowers all stamps before lru_clock overflows, and keeps their order. Needs the bucket's lock. */
 static __always_inline void lru_rescale(struct flow_bucket *bucket)
 {
 	if (bucket->lru_clock < LRU_MAX - 0x100)
@@ -73,8 +74,8 @@ static __always_inline bool is_free(const struct flow_bucket *bucket, __u64 way,
 }
 
 /*
- * Chooses the way for a new record: the home way or the second way, which the fast path tries first, or else the LRU
- * victim.
+ * Chooses the way for a new record. The home way and the second way are preferred, because the fast path tries them
+ * first. If both are taken, it returns the LRU victim.
  */
 static __always_inline int bucket_choose_way(const struct flow_bucket *bucket, const struct flow_entry *entry)
 {
@@ -87,7 +88,7 @@ static __always_inline int bucket_choose_way(const struct flow_bucket *bucket, c
 	return is_free(bucket, way, family) ? (int)way : lru_victim(bucket, family == FAMILY_V6);
 }
 
-/* A way for a new record. It is valid as long as the bucket's insert count is unchanged. */
+/* A position for a new record. It is valid as long as the bucket's insert count is unchanged. */
 struct vacancy {
 	__u32 id;
 	__u32 inserts;
@@ -120,7 +121,7 @@ static __always_inline void way_clear(struct flow_bucket *bucket, __u64 way)
 	bucket->lru_stamp[way] = 0;
 }
 
-/* Frees the record in a way, for IPv6 with both its lines. Needs the bucket's lock. */
+/* Frees the record in a way, including the second cache line of an IPv6 flow. Needs the bucket's lock. */
 static __always_inline void bucket_free(struct flow_bucket *bucket, __u64 way)
 {
 	__u64 pair = pair_of(way);
@@ -134,8 +135,9 @@ static __always_inline void bucket_free(struct flow_bucket *bucket, __u64 way)
 }
 
 /*
- * Puts a record into a free way. Needs the bucket's lock. The first word is written after the rest of the record. The insert is
- * counted last: a CPU that saw the new count and the way still free would overwrite this record.
+ * Puts a record into a free way. Needs the bucket's lock. The first word is written after the rest of the record.
+ * bucket->inserts is incremented last, because otherwise another CPU could see the new count while the way still looks
+ * free, and would overwrite this record.
  */
 static __always_inline void bucket_put(struct flow_bucket *bucket, __u64 way, const struct flow_entry *entry)
 {

@@ -10,7 +10,7 @@
 #include "abi/diagnosis_maps.h"
 #include "flow/table.h"
 
-#define FAILURES_A_SECOND 100 /* of each kind */
+#define FAILURES_A_SECOND 100 /* the most reports per second for each kind of failure */
 #define REPEAT_SECONDS 70 /* longer than the longest pause between two SYNs of a client */
 
 static __always_inline void count_omitted(__u32 number)
@@ -28,7 +28,9 @@ static __always_inline bool budget_has_room(__u32 number, __u32 most, const stru
 	return budget && (budget->used < most || budget->second != jiffies() / settings->hz);
 }
 
-/* Whether one more record may be written in this second. CPUs that race may write a few more. */
+/*
+ * Whether one more report may be written in this second; if so, counts it. Racing CPUs may exceed the limit slightly.
+ */
 static __always_inline bool budget_take(__u32 number, __u32 most, const struct settings *settings)
 {
 	struct budget *budget = bpf_map_lookup_elem(&budgets, &number);
@@ -59,7 +61,10 @@ static __always_inline void ends_from_entry(struct flow_ends *ends, const struct
 	ends->target_family = target_family(&entry->flow);
 }
 
-/* Whether this attempt of the entry's client was counted recently. At worst, a flood evicts entries from this cache. */
+/*
+ * Whether this connection attempt was already counted recently. A flood can evict entries from this cache, but then a
+ * failure is merely counted again.
+ */
 static __always_inline bool is_repeated_failure(const struct flow_entry *entry, __u32 attempt,
 						const struct settings *settings)
 {
@@ -88,8 +93,8 @@ static __always_inline void count_failure(struct failure_key key)
 }
 
 /*
- * Counts and reports a failure. attempt is equal for all packets of one connection, and differs for the next connection
- * from that port.
+ * Counts and reports a failure. "attempt" identifies the connection: it must be equal for all its packets, and differ
+ * for the next connection from the same port.
  */
 __noinline int report_failure(struct flow_entry *entry, __u32 proxy, enum failure_kind kind, enum reason reason,
 			      __u32 attempt)

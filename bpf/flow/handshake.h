@@ -5,7 +5,7 @@
 
 #include "flow/record.h"
 
-/* Jiffies are too coarse for a handshake. The result is never 0. */
+/* A clock for timing handshakes, for which jiffies are too coarse. It never returns 0. */
 static __always_inline __u32 microseconds(void)
 {
 	return (__u32)(bpf_ktime_get_ns() / 1000) | 1;
@@ -20,8 +20,9 @@ static __always_inline void entry_note_syn_ack(struct flow_entry *entry)
 }
 
 /*
- * Whether a client's packet acknowledges the target's SYN-ACK, which proves that the client's address is its own. A forged ACK
- * passes with a chance of one in 65,536. The window is for data sent with the SYN-ACK (TCP Fast Open).
+ * Whether a client's packet acknowledges the target's SYN-ACK, which proves that the client's address is not forged. A
+ * range of 65,536 numbers is accepted, because the SYN-ACK may have data (TCP Fast Open). So a forged ACK passes with a
+ * chance of one in 65,536.
  */
 static __always_inline bool acknowledges_syn_ack(hook_context *context, const struct packet *packet,
 						 const struct flow *flow)
@@ -32,7 +33,7 @@ static __always_inline bool acknowledges_syn_ack(hook_context *context, const st
 	       bpf_ntohl(tcp->ack_seq) - flow->acknowledgment < 65536;
 }
 
-/* Remembers the number that will acknowledge the client's FIN, if this packet has one. */
+/* If the client's packet has a FIN, stores the ACK number that will acknowledge it. */
 static __always_inline void note_client_fin(hook_context *context, const struct packet *packet, struct flow *flow)
 {
 	const struct tcphdr *tcp = tcp_header(context, packet);
@@ -41,7 +42,10 @@ static __always_inline void note_client_fin(hook_context *context, const struct 
 		flow->fin_acknowledgment = bpf_ntohl(tcp->seq) + tcp_payload_length(packet, tcp) + 1;
 }
 
-/* Whether a target's packet acknowledges the client's FIN. Flows from the first release have only three bytes of the number. */
+/*
+ * Whether a target's packet acknowledges the client's FIN. Only three bytes of the ACK number are compared, because
+ * flows that were copied from Weir's first release store no more.
+ */
 static __always_inline bool acknowledges_client_fin(hook_context *context, const struct packet *packet,
 						    const struct flow *flow)
 {

@@ -20,17 +20,20 @@ static __always_inline bool has_timed_out(const struct flow *flow, const struct 
 	return is_in(HALF_OPEN, flow->state) && elapsed(flow->seen, now) > half_open_timeout(settings, flow);
 }
 
-/* 0 if two flows have the same source address and port, or neither has one. */
+/* Returns 0 if two flows have the same translated source address and port, or if neither has one. */
 static __always_inline __u64 source_difference(const struct flow *one, const struct flow *other)
 {
 	const __u32 source = offsetof(struct flow, source_port);
-	__u64 is_vip = (other->source + 1) >> 8; /* SOURCE_VIP, without a branch */
+	__u64 is_vip = (other->source + 1) >> 8; /* 1 for SOURCE_VIP, else 0, without a branch */
 
 	barrier_var(is_vip);
 	return (word_at(one, source) ^ word_at(other, source)) << 40 | (one->vip ^ other->vip) * is_vip;
 }
 
-/* Whether the record in a way has the entry's client, and its VIP (DIRECTION_FORWARD) or its target and source (DIRECTION_REPLY). */
+/*
+ * Whether a record matches the entry. The client must be equal, and so must the VIP (DIRECTION_FORWARD) or the target
+ * and the translated source (DIRECTION_REPLY).
+ */
 static __always_inline bool has_key(const struct flow_bucket *bucket, __u64 way, const struct flow_entry *entry,
 				    enum direction direction, __u32 states)
 {
@@ -41,7 +44,7 @@ static __always_inline bool has_key(const struct flow_bucket *bucket, __u64 way,
 	__u64 word = flow_word(&bucket->flows[way]);
 	const struct flow *flow = load_after(word, &bucket->flows[way]);
 	const struct flow_addresses *addresses;
-	/* There is one sum of differences and no branch for each field, because the verifier would follow each of them. */
+	/* The differences are ORed together, or the verifier would have to follow a branch for each field. */
 	__u64 difference = (word ^ flow_word(&entry->flow)) << 16;
 
 	difference |= (word_at(flow, end) ^ word_at(&entry->flow, end)) << 16;
@@ -76,8 +79,8 @@ __noinline bool record_matches(struct flow_entry *entry, __u32 id, enum directio
 }
 
 /*
- * Searches these ways of one bucket. With this loop inside that of flow_search(), the verifier of 6.1 would pass its limit of a
- * million instructions.
+ * Searches the given ways of one bucket. It is a separate function, because with this loop nested in flow_search(), the
+ * verifier of Linux 6.1 would exceed its limit of a million instructions.
  */
 __noinline int bucket_search(struct flow_entry *entry, __u32 index, __u64 ways, enum direction direction, __u32 states)
 {
@@ -131,11 +134,14 @@ static __always_inline bool is_unknown_client(const struct flow_entry *entry)
 
 /* The words that the record of an established flow must have. */
 struct established_key {
-	__u64 word; /* the first one */
+	__u64 word; /* the record's first word, see flow/word.h */
 	__u64 end; /* address and port of the VIP or the target, then protocol and family */
 };
 
-/* Returns the record if it has this key. Loads through the result happen after that of its first word. */
+/*
+ * Returns the record if it has this key. Loads through the returned pointer are ordered after the load of the first
+ * word.
+ */
 static __always_inline struct flow *match_established(struct flow *flow, const struct established_key *key,
 						      enum direction direction)
 {
@@ -146,15 +152,16 @@ static __always_inline struct flow *match_established(struct flow *flow, const s
 		return NULL;
 	end = word_at(flow, offsetof(struct flow, vip));
 	if (direction == DIRECTION_REPLY && flow->source)
-		return NULL; /* its replies go to a source address, or bypass this host */
+		return NULL; /* this flow's replies go to a translated source, or bypass this host */
 	if (direction == DIRECTION_REPLY)
 		end = end >> 48 << 48 | client_of(word_at(flow, offsetof(struct flow, address)));
 	return end == key->end ? flow : NULL;
 }
 
 /*
- * The lookup of the fast path. It tries the home way, the second way, and then two ways with the right tag. NULL means that the
- * general lookup must decide. For IPv6 the caller must still compare the whole addresses.
+ * The lookup of the fast path. It tries the home way, the second way, and then up to two ways with a matching tag. If
+ * it returns NULL, the caller must fall back to the general lookup. For IPv6 the caller must still compare the full
+ * addresses.
  */
 static __always_inline struct flow *flow_find_established(const struct flow_home *home,
 							  const struct established_key *key, enum direction direction,
@@ -166,14 +173,14 @@ static __always_inline struct flow *flow_find_established(const struct flow_home
 
 	if (!bucket)
 		return NULL;
-	if (family == FAMILY_V6) /* the cache misses of both lines overlap */
+	if (family == FAMILY_V6) /* prefetches the second cache line, so that both misses overlap */
 		(void)READ_ONCE(bucket->flows[way + 1].client);
 	flow = match_established(&bucket->flows[way], key, direction);
 	if (!flow && same_client(flow_word(&bucket->flows[way]), key->word))
 		return NULL; /* probably this flow, still in its handshake */
 	if (!flow) {
 		way = second_way(way, family);
-		if (family == FAMILY_V6) /* free pairs are rarer than free ways, so the tags are often needed too */
+		if (family == FAMILY_V6) /* IPv6 flows are displaced more often, so prefetch the tags too */
 			bucket_prefetch(bucket, way, family);
 		flow = match_established(&bucket->flows[way], key, direction);
 	}

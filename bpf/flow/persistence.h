@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Writes the persistence table of select/persistence.h. Only confirmed flows write it, and the client's latest
- * connection wins. Entries have no reference count. Instead, each expiry scan renews the entry of every flow, so an
- * entry lives for its timeout after the last flow, and is restored if it was lost.
+ * connection wins. Entries have no reference count. Instead, each expiry scan renews the entry of every flow. An entry
+ * therefore expires one timeout after the client's last flow has ended, and is restored if it was lost.
  */
 #ifndef WEIR_FLOW_PERSISTENCE_H
 #define WEIR_FLOW_PERSISTENCE_H
@@ -60,7 +60,7 @@ __noinline int persistence_note(__u32 id)
 		bool is_same = same_address(stored->address, latest.address),
 		     is_later = (__s32)(latest.since - stored->since) > 0;
 
-		/* A cleared entry is kept while older flows exist, because they would store their server again. */
+		/* Renew a cleared entry while older flows exist. Otherwise they would bind the client again. */
 		if ((is_same && (stored->port == latest.port || !is_later)) || (!stored->family && !is_later)) {
 			if ((__s32)(latest.expires - stored->expires) > 0)
 				stored->expires = latest.expires;

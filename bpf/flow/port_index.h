@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The index of source ports. It finds the record of a reply that does not carry the client's address.
+ * The index of source ports. It finds the flow of a reply in full NAT, which does not contain the client's address.
  *
- * The hash of target, source address and source port names a set of slots, and a slot names a record. Slots can be stale, so they
- * are validated against the record: a slot is held while its record has that port, and vacant from the moment that the flow ends.
- * So nothing is written here when a flow ends, no slot can leak, and none can lead to another connection.
+ * The hash of target, source address and source port selects a set of slots, and a slot points to a record. Slots
+ * can be stale, so they are validated against the record: a slot is held while its record has that port, and vacant as
+ * soon as the flow ends. So nothing is written here when a flow ends, no slot can leak, and none can lead to another
+ * connection.
  *
- * Slots are taken without a lock. A CPU searches the set, reserves a slot, and then counts the reservation. It gives the slot back if
- * the count shows that another CPU has reserved one since the search began, which may have been for the same port.
+ * Slots are taken without a lock. A CPU searches the set, reserves a slot, and then increments the set's counter. If
+ * the counter shows that another CPU has reserved a slot since the search began, the first CPU releases its slot,
+ * because both reservations may be for the same port.
  */
 #ifndef WEIR_FLOW_PORT_INDEX_H
 #define WEIR_FLOW_PORT_INDEX_H
@@ -26,7 +28,7 @@ union slot_word {
 	__u64 word;
 };
 
-/* Whether a port in host order is one of those that the host leaves to translated flows. */
+/* Whether a port, in host order, is in the range that is reserved for source NAT. */
 static __always_inline bool is_source_port(__u32 port, const struct settings *settings)
 {
 	return port - FIRST_PORT < PORTS && (port + PORTS - settings->ports_first) % PORTS < settings->ports_count;
@@ -74,11 +76,14 @@ static __always_inline bool has_ports(const struct flow *flow, const struct port
 			   (flow->source_port ^ key->source_port) | (flow->protocol ^ key->protocol) |
 			   (flow->family ^ key->family);
 
-	barrier_var(difference); /* one branch for the verifier, as in has_key() */
+	barrier_var(difference); /* leaves the verifier only one branch to follow */
 	return !difference;
 }
 
-/* Whether a record's source address is the destination of a packet. vip is the record's VIP, and words is its length. */
+/*
+ * Whether a packet is addressed to a flow's translated source address. vip is the flow's VIP, and words is the VIP's
+ * length in 32-bit words.
+ */
 static __always_inline bool has_source(const struct flow *flow, const __be32 *vip, int words,
 				       const struct flow_key *key)
 {
@@ -88,7 +93,10 @@ static __always_inline bool has_source(const struct flow *flow, const __be32 *vi
 	return same_address(source, key->destination);
 }
 
-/* The position of the slot that is tried first. A position is the set's index and the slot's, like a flow's id. */
+/*
+ * The position of the slot that is tried first. A position has the set's index in its high bits, and the slot's index
+ * in the low SLOT_BITS.
+ */
 static __always_inline __u32 port_home(const struct settings *settings, const struct port_key *key)
 {
 	__u64 hash = hash_mix(settings->table_key, (__u64)key->target << 32 | key->source);
@@ -141,7 +149,7 @@ static __always_inline __u32 port_guess(const struct settings *settings, const s
 	for (int i = 0; i < PORT_SLOTS; i++) {
 		__s32 is_same = ((__s32)(set->slots[i].port ^ key->source_port) - 1) >> 31;
 
-		barrier_var(is_same); /* or the compiler turns this into a branch */
+		barrier_var(is_same); /* otherwise the compiler turns this into a branch */
 		id |= set->slots[i].flow & is_same;
 	}
 	return id;
@@ -204,7 +212,7 @@ enum slot_use {
 	SLOT_TAKEN,
 };
 
-/* A global function, so that the verifier checks it once and not for each slot. */
+/* Classifies a slot. It is a global function, so that the verifier checks it once and not for each slot. */
 __noinline enum slot_use slot_use(__u64 word)
 {
 	const struct settings *settings = settings_find();

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Endpoint probes find TCP flows whose FIN or RST has passed another node without being reported. That happens just before that node
+ * Endpoint probes detect TCP flows whose FIN or RST went through a peer that never reported it. That happens just before the peer
  * dies, or while the cluster is split. Such a flow would count against its target for hours.
  *
  * A flow that may be affected is marked in flow.probes. Once it is idle, expiry asks the node to send an empty segment to both endpoints, because a
@@ -21,7 +21,10 @@ static __always_inline void probe_inherited(struct flow *flow)
 		flow->probes = PROBE_INHERITED | PROBE_TRIES;
 }
 
-/* An inherited flow that sees one FIN may have missed the other, even if both endpoints have answered a probe since. */
+/*
+ * Restarts the probes of an inherited flow that has seen a FIN or RST. The flow may have missed the other endpoint's
+ * FIN before it was taken over, even if both endpoints have answered a probe since.
+ */
 static __always_inline void probe_again_if_inherited(struct flow *flow)
 {
 	if (flow->probes & PROBE_INHERITED)
@@ -29,8 +32,8 @@ static __always_inline void probe_again_if_inherited(struct flow *flow)
 }
 
 /*
- * Requests the first probe of a deleted flow immediately, because its endpoints are reset only when one of them sends a
- * segment.
+ * Requests the first probe of a deleted flow immediately. The endpoints are reset only in response to a segment, and
+ * the probe makes them send one.
  */
 static __always_inline void probe_deleted(__u32 id, struct flow *flow)
 {
@@ -47,8 +50,9 @@ static __always_inline void probe_cancel(struct flow *flow)
 }
 
 /*
- * Asks the node for a probe if one is due, and returns whether it did. The three probes are due after one, two and three seconds of
- * idle time. That spaces them out in a small table, which expiry walks many times a second.
+ * Asks the node for a probe if one is due, and returns whether it did. The three probes are due after one, two and
+ * three seconds of idle time. Without these delays they would be sent in a burst, because expiry walks a small table
+ * many times a second.
  */
 static __always_inline bool probe_if_due(__u32 id, struct flow *flow, const struct settings *settings)
 {

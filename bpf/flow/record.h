@@ -11,7 +11,10 @@
 #include "flow/lookup.h"
 #include "flow/state.h"
 
-/* Copies the record at entry->id if it has the entry's key. With refresh, a half-open flow counts as just used. */
+/*
+ * Copies the record at entry->id if it has the entry's key. With refresh, it also restarts a half-open flow's timeout
+ * and updates its LRU stamp.
+ */
 __noinline bool record_copy(struct flow_entry *entry, enum direction direction, __u32 states, bool refresh)
 {
 	const struct settings *settings = settings_find();
@@ -47,7 +50,7 @@ static __always_inline bool record_fetch(struct flow_entry *entry, enum directio
 	return entry->id >= 0 && record_copy(entry, direction, states, refresh);
 }
 
-/* Finds a record as flow_find() does and copies it to the entry, for a packet of that flow. */
+/* Finds a record as flow_find() does, copies it to the entry, and restarts a half-open flow's timeout. */
 static __always_inline bool record_read(struct flow_entry *entry, enum direction direction, __u32 states)
 {
 	return record_fetch(entry, direction, states, true);
@@ -59,7 +62,7 @@ static __always_inline bool record_peek(struct flow_entry *entry, enum direction
 	return record_fetch(entry, direction, states, false);
 }
 
-/* Writes the entry over a record with the same ends. Needs the bucket's lock. */
+/* Writes the entry over a record that has the same addresses and ports. Needs the bucket's lock. */
 static __always_inline void record_overwrite(struct flow_bucket *bucket, __u64 way, const struct flow_entry *entry)
 {
 	const __u32 first = offsetof(struct flow, seen);
@@ -91,7 +94,7 @@ __noinline bool record_store(struct flow_entry *entry, __u32 states)
 	state = bucket->flows[way].state;
 	target = bucket->flows[way].target;
 	owner = bucket->flows[way].owner;
-	/* Another CPU may have given the flow another target since the entry was read. Then only a removal still applies. */
+	/* If another CPU has changed the flow's target since the entry was read, allow only a removal. */
 	same = has_key(bucket, way, entry, DIRECTION_FORWARD, states) &&
 	       (entry->flow.state == FLOW_NONE || has_key(bucket, way, entry, DIRECTION_REPLY, states));
 	if (same && entry->flow.state == FLOW_NONE)
@@ -133,7 +136,10 @@ static __always_inline bool record_remove(struct flow_entry *entry, __u32 states
 	return record_write(entry, states);
 }
 
-/* Frees a record if it still has this first word and has had no packet since. Returns its owner, or -1 if it stays. */
+/*
+ * Frees a record unless its first word or its "seen" time has changed. Returns its owner field, or -1 if it was not
+ * freed.
+ */
 static __always_inline int record_free(__u32 id, __u64 word, __u32 seen)
 {
 	struct flow_bucket *bucket = bucket_of(id);
@@ -184,7 +190,7 @@ static __always_inline void count_victim(struct victim victim)
 		count_reason(REASON_HALF_OPEN_EVICTED);
 }
 
-/* Puts the entry into a vacancy. False if another CPU has used its bucket since it was found. */
+/* Puts the entry into a vacancy. Returns false if another CPU has changed the bucket since the vacancy was found. */
 static __always_inline bool fill_vacancy(struct flow_bucket *bucket, struct flow_entry *entry, __u32 id, __u32 inserts,
 					 const struct settings *settings)
 {
@@ -247,12 +253,15 @@ __noinline bool record_insert_first(struct flow_entry *entry)
 
 enum insert_result {
 	INSERT_DONE,
-	INSERT_EXISTS, /* the flow exists already, and the entry now has its record */
-	INSERT_REPLY_TAKEN, /* the target has another half-open flow of the same client's port */
+	INSERT_EXISTS, /* the flow exists already, and its record was copied into the entry */
+	INSERT_REPLY_TAKEN, /* the target has another half-open flow from the same client port */
 	INSERT_NO_ROOM,
 };
 
-/* A global function, so that the verifier checks this loop once and not for each try of record_insert(). */
+/*
+ * Finds a position for a new record. It is a global function, so that the verifier checks this loop once and not for
+ * each try of record_insert().
+ */
 __noinline bool vacancy_find(struct flow_entry *entry, struct vacancy *vacancy)
 {
 	if (!entry)
@@ -265,8 +274,9 @@ __noinline bool vacancy_find(struct flow_entry *entry, struct vacancy *vacancy)
 }
 
 /*
- * The states to search for a duplicate before this flow is inserted. Another CPU may have confirmed a datagram's flow since the
- * first lookup, and a second flow could get another target or source port. A SYN may open a second flow beside a confirmed one.
+ * The states to search for a duplicate before this flow is inserted. UDP includes confirmed flows, because another CPU
+ * may have confirmed the flow since the first lookup, and a duplicate could get a different target or source port. TCP
+ * does not, because a SYN may open a second flow beside a confirmed one.
  */
 static __always_inline __u32 existing_states(const struct flow *flow)
 {
@@ -275,7 +285,10 @@ static __always_inline __u32 existing_states(const struct flow *flow)
 
 #define INSERT_TRIES 16 /* a try fails only if another CPU has changed the same bucket meanwhile */
 
-/* Inserts the entry into the table. The vacancy is found before the search for duplicates, so record_put() fails if one arrives. */
+/*
+ * Inserts the entry into the table. The vacancy is chosen before the search for duplicates, so that record_put() fails
+ * if another CPU inserts a duplicate after that search.
+ */
 __noinline enum insert_result record_insert(struct flow_entry *entry)
 {
 	struct vacancy vacancy = {};

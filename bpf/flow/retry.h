@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * :retries. A SYN that its target has refused, or that the client repeats after silence, goes to another target.
+ * Implements :retries. A SYN goes to another target if its target refuses it, or does not answer before the client
+ * retransmits.
  *
- * In FLOW_SYN_SENT, the highest four bits of flow.retries count the retries that are left, and two fields of 14 bits name the last two
- * targets that were tried. The client never sees a refusal: output/retry.h turns it into the client's SYN again, from a copy in a small cache.
- * If that copy is gone, the client's own retransmission takes its place.
+ * In FLOW_SYN_SENT, the highest four bits of flow.retries count the retries that are left, and two fields of 14 bits
+ * hold the last two targets that were tried. The client never sees a refusal: output/retry.h replaces it with the
+ * client's SYN, from a copy in a small cache. If that copy is gone, the retry happens when the client retransmits the
+ * SYN.
  */
 #ifndef WEIR_FLOW_RETRY_H
 #define WEIR_FLOW_RETRY_H
@@ -40,7 +42,10 @@ static __always_inline bool was_tried(__u32 retries, __u32 target)
 	return target == (retries & TARGET_MASK) || target == (retries >> TARGET_BITS & TARGET_MASK);
 }
 
-/* Whether a repeated SYN must go to another target. One that follows the first within half a second is only a duplicate. */
+/*
+ * Whether a retransmitted SYN must go to another target. Unless the target has refused it, a SYN within half a second
+ * of the first is treated as a mere duplicate.
+ */
 static __always_inline bool is_retry_due(const struct flow *flow, const struct settings *settings)
 {
 	return retries_of(flow) && (flow->answered & ANSWERED_REFUSED ||

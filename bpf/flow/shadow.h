@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Shadows are the flows that peers carry. A packet of one arrives here if its owner is dead or the route has changed. The indices of
- * targets differ from node to node and change, so a shadow's target is looked up by its address.
+ * Shadows are replicas of the flows that peers own. A packet of such a flow arrives here if its owner is dead or the
+ * route has changed. A shadow's target is looked up by its address, because target indices differ between nodes and
+ * change over time.
  */
 #ifndef WEIR_FLOW_SHADOW_H
 #define WEIR_FLOW_SHADOW_H
@@ -18,7 +19,10 @@ static __always_inline bool listener_keeps_port(const struct flow_entry *entry)
 	return service && service->flags & SERVICE_SAME_PORT;
 }
 
-/* Peers do not report whether a flow began with a PROXY header, but mode/proxy_guard.h must know it. */
+/*
+ * Infers from the listener whether a shadow began with a PROXY header. Peers do not report that, but mode/proxy_guard.h
+ * must know it.
+ */
 static __always_inline void shadow_infer_header(struct flow_entry *entry)
 {
 	const struct service *service =

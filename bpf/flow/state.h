@@ -4,27 +4,27 @@
  * UDP_NEW by a packet, or as SHADOWED by a peer's report. abi/flow.h describes each state.
  *
  * "Confirmed" is ESTABLISHED, CLOSING or SILENT (idle beyond its timeout). "Half open" includes PICKED_UP (first seen in mid-stream)
- * and GUEST (proven, but the table is full). REPLACED is any confirmed flow that has ended, and waits for expiry to free its record.
+ * and GUEST (validated, but the table is full). REPLACED is any confirmed flow that has ended, and waits for expiry to free its record.
  *
  *   from                     event                                                         to
  *   half open except GUEST   ON_SYN_ACK         the target accepts                         SYN_RECEIVED
  *   UDP_NEW                  ON_UDP_REPLY       the target answers                         UDP_ANSWERED
  *   PICKED_UP                ON_EARLY_FIN       the client closes before any reply         PICKED_UP_FIN
- *   half open, SHADOWED      ON_CONFIRM         it is proven, see mode/mode.h          ESTABLISHED
- *   half open                ON_TABLE_FULL      it is proven, but the table is full    GUEST
+ *   half open, SHADOWED      ON_CONFIRM         it is validated, see mode/mode.h           ESTABLISHED
+ *   half open                ON_TABLE_FULL      it is validated, but the table is full     GUEST
  *   GUEST                    ON_GUEST_FIN       the target closes                          GUEST_CLOSING
- *   half open, SHADOWED      ON_REMOVE          an RST, reselection, a peer's report   NONE
- *   ESTABLISHED              ON_TARGET_RST      the target resets                      CLOSING
- *   ESTABLISHED              ON_CLOSE           a FIN, or the client's RST             CLOSING, once both ends have closed
- *   CLOSING                  ON_DATA_AFTER_RST  traffic a second after an RST          ESTABLISHED, unless both sent a FIN
+ *   half open, SHADOWED      ON_REMOVE          an RST, reselection, a peer's report       NONE
+ *   ESTABLISHED              ON_TARGET_RST      the target resets                          CLOSING
+ *   ESTABLISHED              ON_CLOSE           a FIN, or the client's RST                 CLOSING, once both ends have closed
+ *   CLOSING                  ON_DATA_AFTER_RST  traffic a second after an RST              ESTABLISHED, unless both sent a FIN
  *   CLOSING                  ON_RESTART         the same target gets a new connection      ESTABLISHED
  *   ESTABLISHED              ON_IDLE            the timeout has passed                     SILENT
  *   SILENT                   ON_ACTIVE          a packet                                   ESTABLISHED
  *   confirmed                ON_END             expiry, a new connection, an operator      REPLACED
  *   confirmed                ON_ADOPT_CLOSING   it closed on a peer or before an upgrade   CLOSING
- *   confirmed                ON_ADOPT_ENDED     it ended in the pre-upgrade table      REPLACED, not reported
- *   ESTABLISHED, SILENT      ON_MOVED_TO_PEER   a peer has seen it more recently       REPLACED, not reported
- *   REPLACED                 ON_FORGET          a new flow has the same key            REPLACED, with its client erased
+ *   confirmed                ON_ADOPT_ENDED     it ended in the pre-upgrade table          REPLACED, not reported
+ *   ESTABLISHED, SILENT      ON_MOVED_TO_PEER   a peer has seen it more recently           REPLACED, not reported
+ *   REPLACED                 ON_FORGET          a new flow has the same key                REPLACED, with its client erased
  *
  * ON_FLAGS and ON_REOPENING_ENDED change only flags. Half-open flows also end by timeout or eviction.
  *
@@ -76,7 +76,10 @@ static __always_inline __u64 transition(__u64 word, __u32 from, __u8 to, __u8 fl
 	return is_in(from, state_of(word)) ? word_with(word, to, flags) : word;
 }
 
-/* A record's first word (flow/word.h) after an event, with these flags added. An event that the state does not allow changes nothing. */
+/*
+ * Returns a record's first word (flow/word.h) after an event, with the flags in "added" set. An event that the state
+ * does not allow changes nothing.
+ */
 static __always_inline __u64 flow_next(__u64 word, enum flow_event event, __u8 added)
 {
 	__u8 state = state_of(word), flags = flags_of(word) | added;
@@ -141,8 +144,9 @@ static __always_inline void entry_apply(struct flow_entry *entry, enum flow_even
 }
 
 /*
- * Whether a flow with this first word is an open connection. Limits, drains and every count that users see follow this one definition;
- * StoredFlow.isOpen() repeats it for lists. A TCP connection may be idle for long and still be open.
+ * Whether a flow with this first word is an open connection. Limits, drains and every count that users see follow this
+ * definition, which StoredFlow.isOpen() repeats in Java. A TCP connection may be idle for a long time and still be
+ * open.
  */
 static __always_inline bool is_open(const struct flow *flow, __u64 word)
 {
@@ -174,8 +178,8 @@ static __always_inline int ports_held(const struct flow *flow, __u8 state)
 }
 
 /*
- * Counts and reports a change of a confirmed flow. open_delta is the change of is_open(): -1, 0 or 1. Nothing marks the end of a UDP
- * flow, so it is reported as closed when it falls silent, and as a new one if it continues.
+ * Counts and reports a change of a confirmed flow. open_delta is the change of is_open(): -1, 0 or 1. UDP has no FIN,
+ * so a UDP flow is reported as closed when it exceeds its idle timeout, and as a new flow if its traffic resumes.
  */
 static __always_inline void account_change(__u32 id, struct flow *flow, __u8 from, __u8 to, int open_delta,
 					   bool is_reported)
@@ -209,13 +213,13 @@ __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 
 
 #pragma clang loop unroll(disable)
 	for (int i = 0; flow && i < CHANGE_TRIES; i++) {
-		barrier_var(event); /* or the compiler prepares all cases before the loop, on the stack */
+		barrier_var(event); /* otherwise the compiler precomputes all cases on the stack */
 		barrier_var(added);
 		current = flow_word(flow);
 		next = flow_next(current, event, added);
 		if (next == current || !same_client(current, word) || !is_in(CONFIRMED | REPLACED, state_of(current)))
 			break;
-		if (event == ON_ACTIVE) /* first, or expiry could see the old time and make the flow silent again */
+		if (event == ON_ACTIVE) /* before the swap, or expiry could make the flow silent again */
 			flow->seen = jiffies();
 		if (__sync_val_compare_and_swap((__u64 *)flow, current, next) == current)
 			return flags_of(current ^ next) << 24 | is_open(flow, next) << 17 |
@@ -247,8 +251,8 @@ __noinline enum flow_state flow_change(__u32 id, __u64 word, enum flow_event eve
 }
 
 /*
- * Whether an operator has ended this TCP flow while one end could still send. The record stays, so that the next packet is not picked
- * up.
+ * Whether an operator has ended this TCP flow while one end could still send. The record is kept, because otherwise the
+ * next packet would be adopted mid-stream as a new flow.
  */
 static __always_inline bool was_deleted(const struct flow *flow, __u64 word)
 {
@@ -257,7 +261,10 @@ static __always_inline bool was_deleted(const struct flow *flow, __u64 word)
 	       ((flags_of(word) & BOTH_FINS) != BOTH_FINS || is_closed_unseen(flow, word));
 }
 
-/* The idle timeout of a confirmed flow, in jiffies. While the table has room, a flow may be kept longer, as FLOW_SILENT. */
+/*
+ * The idle timeout of a confirmed flow, in jiffies. While the table has spare capacity, a flow may be kept longer, as
+ * FLOW_SILENT.
+ */
 __noinline int flow_timeout(__u32 proxy, __u32 state, __u32 protocol)
 {
 	const struct settings *settings = settings_find();

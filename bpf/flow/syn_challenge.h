@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Protects the source ports of real handshakes from a flood of forged SYNs. A target has few ports, and a flood would take each of
- * them again before a distant client can answer.
+ * Protects the source ports of real handshakes from a flood of forged SYNs. A target has few source ports, and a flood
+ * would reassign each of them before a distant client can complete its handshake.
  *
- * So a SYN takes the port of a young half-open flow only if its address is proven. Any other gets a challenge: an ACK with a secret
- * number, as from a socket in TIME-WAIT. A real client answers with an RST that has this number (RFC 9293 section 3.10.7.3), and sends
- * its SYN again. Nothing is stored before that RST has come.
+ * So a SYN takes the port of a recent half-open flow only if its source address is verified. Any other SYN gets a
+ * challenge: an ACK with a secret number, as if from a socket in TIME-WAIT. A real client answers with an RST that has
+ * this number (RFC 9293 section 3.10.7.3), and sends its SYN again. Nothing is stored until that RST arrives.
  */
 #ifndef WEIR_FLOW_SYN_CHALLENGE_H
 #define WEIR_FLOW_SYN_CHALLENGE_H
 
 #include "flow/port_index.h"
 
-#define PROOF_SECONDS 64 /* an address stays proven for one or two such periods */
+#define PROOF_SECONDS 64 /* an address stays verified for one to two periods of this length */
 
 /* The acknowledgment number of the challenge for a client's packet. */
 __noinline int challenge_number(struct flow_key *key)
@@ -30,8 +30,8 @@ __noinline int challenge_number(struct flow_key *key)
 }
 
 /*
- * Returns the slot for an address's proof, and sets *present to its value for this period. The next period's value is
- * one higher.
+ * Returns the word that records whether a client address is verified. *present is set to the value that means "verified
+ * in the current period". That value increases by one with each period.
  */
 static __always_inline __u32 *proof_find(const __be32 *address, __u32 *present, const struct settings *settings)
 {
@@ -53,7 +53,7 @@ __noinline bool is_proven(struct flow_key *key)
 
 /*
  * Whether a client's RST with this sequence number answers a challenge. If so, the client's address is recorded as
- * proven.
+ * verified.
  */
 __noinline bool challenge_accept(struct flow_key *key, __u32 sequence)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The layout of the flow table. Packets carry the client's address and port, or flow/port_index.h supplies them. Their hash names a
- * bucket, a way in it and a tag, so most packets read one cache line (two for IPv6) and the others search the bucket's tags. If a bucket is full of
+ * The layout of the flow table. Packets contain the client's address and port, or flow/port_index.h supplies them. Their hash selects a
+ * bucket, a position ("way") in it and a tag, so most packets read one cache line (two for IPv6) and the others search the bucket's tags. If a bucket is full of
  * confirmed flows, new ones overflow into the next. A flow's id is its bucket and way, and never changes.
  *
  * Concurrency:
@@ -18,13 +18,13 @@
 #include "packet/hash.h"
 
 #define WAY_BITS 5
-#define BUCKETS_TRIED 16 /* the number of buckets is a multiple of it */
+#define BUCKETS_TRIED 16 /* the most buckets searched per flow; the number of buckets is a multiple of this */
 #define NO_FLOW -1
 
-/* The tag of a way that holds the addresses of the flow before it. */
+/* The tag of a way that holds the IPv6 addresses of the flow in the previous way. */
 #define TAG_V6_ADDRESSES 1
 
-/* The node computes the same bucket, in FlowBuckets. */
+/* Hashes a client's address and port to a bucket, a tag and a way. FlowBuckets computes the same bucket in Java. */
 static __always_inline struct flow_home flow_home(const struct settings *settings, __u8 family, const __be32 *client,
 						  __be16 port, __u8 protocol)
 {
@@ -59,13 +59,13 @@ static __always_inline struct flow_bucket *bucket_of(__u32 id)
 	return bucket_find(id >> WAY_BITS);
 }
 
-/* The way of an id, bounded for the verifier. */
+/* The position of a flow id within its bucket, clamped so that the verifier accepts it as an index. */
 static __always_inline __u64 way_of(__u32 id)
 {
 	return at_most(id & ((1 << WAY_BITS) - 1), FLOW_WAYS - 1);
 }
 
-/* The even way of the pair that a way or an id belongs to, bounded for the verifier. */
+/* Rounds a way, or the way of a flow id, down to an even one. The result is clamped for the verifier. */
 static __always_inline __u64 pair_of(__u32 way)
 {
 	return at_most(way & ((1 << WAY_BITS) - 2), FLOW_WAYS - 2);
@@ -98,7 +98,7 @@ static __always_inline struct tunnel tunnel_of(const struct flow *flow)
 	return flow->mode & MODE_DSR ? flow->tunnel : (struct tunnel){};
 }
 
-/* Only a tunnel can lead to a target of another family than the client's. */
+/* The address family of a flow's target. It differs from the client's only with a tunnel. */
 static __always_inline __u8 target_family(const struct flow *flow)
 {
 	return tunnel_of(flow).family ?: flow->family;
@@ -110,7 +110,10 @@ static __always_inline __u8 record_family(const struct flow *flow)
 	return flow->family == FAMILY_V6 ? FAMILY_V6 : target_family(flow);
 }
 
-/* Copies the translated source address of a flow with a source port. vip is the flow's VIP, and words is its length. */
+/*
+ * Copies the translated source address of a flow with source NAT. vip is the flow's VIP, and words is the VIP's length
+ * in 32-bit words.
+ */
 static __always_inline void source_address(__be32 *address, const struct flow *flow, const __be32 *vip, int words)
 {
 	__u32 index = flow->source;
@@ -132,8 +135,8 @@ static __always_inline void bucket_prefetch(const struct flow_bucket *bucket, __
 }
 
 /*
- * The set of ways with this tag, to be read with first_way(). Four tags are compared at once: way 4*i+j has bit 16*j+i. A way
- * just above a match may be a false positive.
+ * Returns a bit set of the ways with this tag, to be read with first_way(). Four tags are compared at once, so way
+ * 4*i+j has bit 16*j+i. The way that follows a match may be a false positive.
  */
 static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16 tag)
 {
@@ -156,7 +159,7 @@ static __always_inline __u64 first_way(__u64 ways)
 	__u64 below = (ways & -ways) - 1;
 	__u32 bit;
 
-	barrier_var(below); /* or the compiler uses a lookup table, which would be one more map */
+	barrier_var(below); /* otherwise the compiler emits a lookup table, which needs another map */
 	below -= below >> 1 & 0x5555555555555555ULL;
 	below = (below & 0x3333333333333333ULL) + (below >> 2 & 0x3333333333333333ULL);
 	bit = ((below + (below >> 4)) & 0x0f0f0f0f0f0f0f0fULL) * 0x0101010101010101ULL >> 56;

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Packets and bytes of each flow, with SETTINGS_TOTALS. A packet adds itself to one word of its flow's record, whose cache line it
- * has read anyway. Before that word can overflow, it is moved to the hash map "totals". Readers add both.
+ * Counts the packets and bytes of each flow, with SETTINGS_TOTALS. A packet is counted in one word of its flow's
+ * record, whose cache line is loaded anyway. Before that word can overflow, its counts are moved to the hash map
+ * "totals". Readers add both.
  *
- * The word has one half for each direction, the forward one in the low bits. A half has 10 bits of packets above 22 bits of bytes.
- * It is moved when the top bit of either is set, which leaves room for 32 CPUs that add 64 KiB each at that moment.
+ * The word has one half for each direction, the forward one in the low bits. A half has a 10-bit packet count above
+ * a 22-bit byte count. The counts are moved when the top bit of any of them is set. That leaves headroom for 32 CPUs to
+ * add 64 KiB each meanwhile.
  */
 #ifndef WEIR_FLOW_TOTALS_H
 #define WEIR_FLOW_TOTALS_H
@@ -14,7 +16,7 @@
 
 #define RECENT_BYTES_BITS 22
 #define RECENT_HALF_FULL 0x8020000080200000ULL
-#define RECENT_PACKET_MAX 0x10000 /* bytes; BIG TCP has larger packets */
+#define RECENT_PACKET_MAX 0x10000 /* the most bytes that a packet adds to the record; BIG TCP exceeds it */
 
 static __always_inline void totals_add_recent(__u64 *packets, __u64 *bytes, __u64 recent)
 {
@@ -32,7 +34,7 @@ static __always_inline struct flow_totals *totals_reserve(__u32 id)
 
 	if (known)
 		return known;
-	bpf_map_update_elem(&totals, &id, &zero, BPF_NOEXIST); /* another CPU may be first */
+	bpf_map_update_elem(&totals, &id, &zero, BPF_NOEXIST); /* another CPU may create it first */
 	known = bpf_map_lookup_elem(&totals, &id);
 	if (!known)
 		count_reason(REASON_NO_MEMORY);

@@ -13,25 +13,25 @@ enum step {
 	STEP_FIND_UNCONFIRMED_REPLY,
 	STEP_FIND_UNCONFIRMED_REQUEST,
 	STEP_OPEN_FLOW,
-	STEP_RESELECT, /* the flow's target cannot serve it; without another one, scratch->reason applies */
+	STEP_RESELECT, /* the flow needs another target; if there is none, it is refused with scratch->reason */
 	STEP_TAKE_PORT,
 	STEP_TRACK_UNCONFIRMED_REQUEST,
 	STEP_TRACK_UNCONFIRMED_REPLY,
 	STEP_TRACK_DELETED,
 	STEP_TRACK_HEADER, /* the target has not acknowledged the PROXY header yet */
-	STEP_GUARD_PROBE, /* the packet could open a connection without the PROXY header, so a guard probe replaces it */
+	STEP_GUARD_PROBE, /* a guard probe replaces the packet, which could open a connection without the PROXY header */
 	STEP_CONFIRM,
 	STEP_TRANSLATE,
 	STEP_SEND,
 
 	/* The packet leaves the pipeline, and hook_divert() gives the verdict. */
-	STEP_REFUSE, /* it is dropped, rejected or left to the kernel, as scratch->reason says */
-	STEP_DEFER, /* XDP leaves it to TC, unchanged */
-	STEP_HAND_OVER, /* it belongs to the program that proxies handshakes */
-	STEP_RETRY, /* it refuses the SYN of the flow in scratch->entry, which may go to another target */
-	STEP_ICMP, /* it is neither TCP nor UDP, and may be an ICMP error about a flow */
-	STEP_HOLD_FRAGMENT, /* it is a fragment that has overtaken the first one */
-	STEP_HOLD_SEGMENT, /* it must not reach the target before the PROXY header */
+	STEP_REFUSE, /* the packet is dropped, rejected or left to the kernel, depending on scratch->reason */
+	STEP_DEFER, /* XDP leaves the packet to TC, unchanged */
+	STEP_HAND_OVER, /* the packet belongs to the program that proxies handshakes */
+	STEP_RETRY, /* the target has refused the SYN of the flow in scratch->entry, so try another target */
+	STEP_ICMP, /* the packet is neither TCP nor UDP, and may be an ICMP error about a flow */
+	STEP_HOLD_FRAGMENT, /* the packet is a fragment that has arrived before the first one */
+	STEP_HOLD_SEGMENT, /* the packet must not reach the target before the PROXY header */
 };
 
 static __always_inline enum step refuse(struct scratch *scratch, enum reason reason)

@@ -8,7 +8,10 @@
 #include "output/guard.h"
 #include "output/send.h"
 
-/* The most that the pipeline reads: Ethernet, two tags, the longest headers, and as much of a quoted packet. */
+/*
+ * The most bytes that the pipeline reads: Ethernet, two VLAN tags, the longest headers, and those of a packet that an
+ * ICMP error quotes.
+ */
 #define HEADERS 192
 
 static __always_inline __u32 hook_length(hook_context *context)
@@ -21,7 +24,7 @@ static __always_inline bool hook_is_egress(const struct packet *packet)
 	return packet->egress;
 }
 
-/* A VLAN tag that the NIC has stripped is kept in the socket buffer. */
+/* TC never misses a VLAN tag, because a tag that the NIC has stripped is kept in the socket buffer. */
 static __always_inline bool hook_may_miss_vlan(const struct packet *packet)
 {
 	(void)packet;
@@ -58,18 +61,21 @@ __noinline int fix_checksum(hook_context *context, struct packet *packet, __u32 
 	udp = packet->key.protocol == IPPROTO_UDP;
 	v6 = packet->family == FAMILY_V6;
 	offset = packet->transport + checksum_offset(packet->key.protocol);
-	flags = udp ? BPF_F_MARK_MANGLED_0 : 0; /* UDP sends a sum of 0 as 0xffff */
+	flags = udp ? BPF_F_MARK_MANGLED_0 : 0; /* UDP sends a checksum of 0 as 0xffff */
 	check = packet_at(context, offset, sizeof(*check));
 	if (!check)
 		return 0;
-	if (udp && !*check) { /* a datagram without a checksum gets none */
+	if (udp && !*check) { /* the datagram has no checksum, and is left without one */
 		hook_update_checksum(context, header_delta + (v6 ? address_delta : 0));
 		return 1;
 	}
 	if (bpf_l4_csum_replace(context, offset, 0, address_delta, flags | BPF_F_PSEUDO_HDR) ||
 	    bpf_l4_csum_replace(context, offset, 0, header_delta, flags))
 		return 0;
-	/* bpf_l4_csum_replace() assumes IPv4, where the header checksum cancels the change of the address in skb->csum. */
+	/*
+	 * bpf_l4_csum_replace() leaves the address change out of skb->csum, because in IPv4 the header checksum offsets it.
+	 * IPv6 has no header checksum.
+	 */
 	if (v6)
 		hook_update_checksum(context, address_delta);
 	return 1;
@@ -81,7 +87,7 @@ static __always_inline bool hook_fix_checksum(hook_context *context, const struc
 	return fix_checksum(context, (struct packet *)packet, address_delta, header_delta);
 }
 
-/* The kernel must know of the tunnel, to split a merged packet into segments of the same size as before. */
+/* The flags tell the kernel about the tunnel, so that it splits a GSO packet into segments of the original size. */
 static __always_inline bool hook_make_room(hook_context *context, struct tunnel tunnel)
 {
 	__u64 outer = (tunnel.family == FAMILY_V4 ? BPF_F_ADJ_ROOM_ENCAP_L3_IPV4 : BPF_F_ADJ_ROOM_ENCAP_L3_IPV6) |

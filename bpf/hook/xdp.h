@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The XDP hook. It sends complete TCP and UDP packets whose next hop is known, without a socket buffer. It leaves everything else
- * unchanged to weir_ingress, which is attached to the same interface: other headers, fragments, ICMP, interfaces that take no XDP
- * frames, and neighbours whose MAC must be resolved.
+ * The XDP hook. It forwards unfragmented TCP and UDP packets whose next hop is known, without a socket buffer. It
+ * passes everything else unchanged to weir_ingress, which is attached to the same interface. That includes packets with
+ * other headers, fragments, ICMP, and packets for an interface that accepts no XDP frames or for a neighbour whose MAC
+ * is unknown.
  */
 #ifndef WEIR_HOOK_XDP_H
 #define WEIR_HOOK_XDP_H
@@ -12,7 +13,7 @@
 #include "packet/parse.h"
 #include "select/rejection.h"
 
-/* Kernels before 5.18 have no frames in several buffers. */
+/* Kernels before 5.18 have no multi-buffer frames, and so no bpf_xdp_get_buff_len(). */
 static __always_inline __u32 hook_length(hook_context *context)
 {
 	if (bpf_core_enum_value_exists(enum bpf_func_id, BPF_FUNC_xdp_get_buff_len))
@@ -80,7 +81,7 @@ static __always_inline bool hook_fix_checksum(hook_context *context, const struc
 	return true;
 }
 
-/* Only socket buffers have a checksum of the whole packet. */
+/* Does nothing at XDP, because only socket buffers have a checksum of the whole packet. */
 static __always_inline void hook_update_checksum(hook_context *context, __u32 delta)
 {
 	(void)context;

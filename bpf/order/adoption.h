@@ -8,7 +8,10 @@
 #include "mode/source_port.h"
 #include "order/entry.h"
 
-/* Merges a flow of the pre-upgrade table into its copy here. If the flow has ended there, its end is reported already. */
+/*
+ * Merges a flow of the pre-upgrade table into its copy in this table. If the flow has ended in the old table, the end
+ * is not reported a second time.
+ */
 static __always_inline void merge_earlier(const struct flow_order *order, __u32 id, struct flow *flow,
 					  const struct flow_entry *entry)
 {
@@ -24,7 +27,10 @@ static __always_inline void merge_earlier(const struct flow_order *order, __u32 
 	flow_change(id, flow_word(&entry->flow), event, order->flags);
 }
 
-/* Whether a flow of an earlier data path was copied before and has ended here since. Their ages must agree within 1/16 s. */
+/*
+ * Whether a pre-upgrade flow was already copied, and has since ended in this table. A record counts as its copy if
+ * their ages agree within 1/16 s.
+ */
 static __always_inline bool has_ended_here(const struct flow_order *order, struct flow_entry *entry,
 					   const struct settings *settings)
 {
@@ -37,8 +43,8 @@ static __always_inline bool has_ended_here(const struct flow_order *order, struc
 }
 
 /*
- * Whether this table already has the command's flow, or a later connection of the same port. An earlier connection is
- * ended.
+ * Whether this table already has the command's flow, or a newer connection from the same client port. If it has an
+ * older connection instead, that one is ended.
  */
 __noinline bool is_adopted(struct flow_order *order, struct flow_entry *entry)
 {
@@ -57,7 +63,7 @@ __noinline bool is_adopted(struct flow_order *order, struct flow_entry *entry)
 	if (is_in(HALF_OPEN, order->state) || age + settings->hz < order->age)
 		return true;
 	if (!has_same_translation(flow, &entry->flow)) {
-		/* If both connections began in the same tick, the one that has ended is the earlier. */
+		/* If both connections began in the same jiffy, the one that has ended is the older. */
 		if (age < order->age || (age == order->age && order->state != FLOW_ESTABLISHED))
 			return true;
 	} else if (age <= order->age + settings->hz) {
@@ -100,7 +106,7 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 	entry->flow.answered = order->answered;
 	entry->flow.owner = 0;
 	entry->flow.target = index;
-	/* Some versions did not note when the target of a UDP flow was checked. */
+	/* Some versions did not set target_checked, which shares this field, so UDP gets a new value. */
 	entry->flow.acknowledgment = order->protocol != IPPROTO_UDP ? order->acknowledgment :
 				     is_in(HALF_OPEN, order->state) ? 0 :
 								      entry->flow.seen;

@@ -5,7 +5,9 @@
 
 #include "order/ownership.h"
 
-/* Ends a flow for an operator. The next segment of either endpoint resets both, see deleted.h. */
+/*
+ * Ends a flow at an operator's request. The next segment from either endpoint causes both to be reset, see deleted.h.
+ */
 static __always_inline enum order_result order_end(const struct flow_entry *entry, int id)
 {
 	struct flow *flow = id < 0 ? NULL : flow_at(id);
@@ -18,7 +20,10 @@ static __always_inline enum order_result order_end(const struct flow_entry *entr
 	return ORDER_DONE;
 }
 
-/* Turns a shadow into the record of a deleted flow. False if there is no room for one. */
+/*
+ * Turns a shadow into the record of a deleted flow. Returns false if the table is full, or the target or the shadow is
+ * gone.
+ */
 static __always_inline bool delete_shadow(struct flow_entry *shadow, const struct settings *settings)
 {
 	if (is_full(expiry_find(), settings) || !shadow_resolve_target(shadow))
@@ -33,7 +38,10 @@ static __always_inline bool delete_shadow(struct flow_entry *shadow, const struc
 	return true;
 }
 
-/* Ends a TCP connection that a peer has deleted. This node may have the VIP, and then gets the answers to the peer's endpoint probes. */
+/*
+ * Ends a TCP connection that a peer has deleted. This node needs a record of the deletion too: if it has the VIP, it
+ * receives the answers to the peer's endpoint probes.
+ */
 __noinline enum order_result order_delete(struct flow_order *order, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();

@@ -29,7 +29,10 @@ static __always_inline void entry_from_order(struct flow_entry *entry, const str
 	__builtin_memcpy(flow->proxy, order->proxy, sizeof(order->proxy));
 }
 
-/* Whether two flows have the same splice, source port and tunnel, if any. Otherwise they are different connections. */
+/*
+ * Whether two flows have the same sequence offset, window scales, source port and tunnel, if any. Otherwise they are
+ * different connections.
+ */
 static __always_inline bool has_same_translation(const struct flow *one, const struct flow *other)
 {
 	return one->source_port == other->source_port && !((one->mode ^ other->mode) & MODE_DSR) &&
@@ -37,7 +40,7 @@ static __always_inline bool has_same_translation(const struct flow *one, const s
 	       one->scales == other->scales && (!one->scales || one->sequence_offset == other->sequence_offset);
 }
 
-/* Whether a record is the entry's connection, and not an earlier or later one of the same client's port. */
+/* Whether a record is the entry's connection, and not an older or newer one from the same client port. */
 static __always_inline bool is_same_connection(__u32 id, const struct flow_entry *entry)
 {
 	const struct flow_bucket *bucket = bucket_of(id);
@@ -49,8 +52,9 @@ static __always_inline bool is_same_connection(__u32 id, const struct flow_entry
 }
 
 /*
- * Whether the peer's FINs and RSTs are valid for this node's flow between the same ends. They are invalid if the peer's connection is an
- * earlier one of the client's port. Half a second is allowed for the delay of the peer's report.
+ * Whether the FINs and RSTs that a peer reports apply to this node's flow with the same addresses and ports. They do
+ * not if the peer's connection is an older one from the same client port. Half a second is allowed for the delay of the
+ * peer's report.
  */
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
 					    const struct settings *settings)

@@ -8,7 +8,10 @@
 #include "mode/source_port.h"
 #include "order/entry.h"
 
-/* Both nodes carry a connection while the VIP moves, or if its directions pass different nodes. Each then sees only some of its FINs. */
+/*
+ * Adds the FINs and RSTs that a peer has seen to the local flow. Two nodes forward the same connection while the VIP
+ * moves, or if its two directions take different nodes, and each then sees only some of them.
+ */
 static __always_inline void merge_close_flags(__u32 id, const struct flow *flow, const struct flow_entry *entry)
 {
 	enum flow_event event = flags_mean_closing(flow, flow->flags | entry->flow.flags) ? ON_ADOPT_CLOSING : ON_FLAGS;
@@ -17,9 +20,10 @@ static __always_inline void merge_close_flags(__u32 id, const struct flow *flow,
 }
 
 /*
- * Decides between a peer's flow and one of this node's own with the same key. The local flow wins (ORDER_KEPT) if its last
- * packet is later than the peer's, or so recent that flow.seen cannot tell. If they are different connections, the newer one wins.
- * A closing flow is left to end here. With give_up, a local flow that loses is ended without a report, as the connection continues.
+ * Decides between a peer's flow and a local one with the same key. The local flow wins (ORDER_KEPT) if its last packet
+ * is later than the peer's, or less than two seconds old, because flow.seen is too coarse to compare then. If they are
+ * different connections, the newer one wins. A local flow that is closing is ignored, and ends by itself. With give_up,
+ * a local flow that loses is ended. That is not reported, because the connection continues on the peer.
  */
 __noinline enum order_result resolve_ownership(struct flow_order *order, struct flow_entry *entry, bool give_up)
 {
@@ -47,8 +51,8 @@ __noinline enum order_result resolve_ownership(struct flow_order *order, struct 
 }
 
 /*
- * Whether another peer carries a later connection of the same port. A peer that was cut off, or that has claimed a dead node's flows,
- * may report one that has ended meanwhile.
+ * Whether the command is outdated, because another peer owns a newer connection from the same client port. A peer that
+ * was partitioned, or that has claimed a dead node's flows, may report a connection that has already ended.
  */
 static __always_inline bool is_outdated(const struct flow_order *order, const struct flow *shadow, __u32 now)
 {
@@ -88,7 +92,7 @@ static __always_inline enum order_result order_put(struct flow_order *order, str
 	if (record_insert(entry) != INSERT_DONE)
 		return ORDER_REFUSED;
 	count_shadow(order->owner, 1);
-	/* The local flow is given up only after the insert, so that a packet in between finds one flow or the other. */
+	/* Give up the local flow only after inserting the shadow, so that a packet always finds one of them. */
 	result = resolve_ownership(order, entry, true);
 	if (result == ORDER_DONE && !port_adopt(entry, settings))
 		result = ORDER_REFUSED;
@@ -142,8 +146,9 @@ __noinline enum order_result order_claim(struct flow_order *order, struct scratc
 }
 
 /*
- * Claims a new shadow if packets of its connection have arrived before it, and were picked up. They would have promoted the shadow.
- * They may have closed the connection, which the peer would otherwise count until its timeout.
+ * Claims a new shadow if packets of its connection arrived first and were adopted mid-stream. Had the shadow existed,
+ * those packets would have promoted it. They may also have closed the connection, and without the claim the peer would
+ * count it as open until its timeout.
  */
 static __always_inline void claim_if_picked_up(struct flow_order *order, struct scratch *scratch)
 {

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* :allow and :deny. Only a packet that would open a flow is looked up. */
+/* Implements :allow and :deny. Only packets that would open a flow are checked. */
 #ifndef WEIR_SELECT_ACCESS_H
 #define WEIR_SELECT_ACCESS_H
 
 #include "packet/packet.h"
 
-/* Each list has a prefix of length 0 for each family, so a client is not found only while its list is being removed. */
+/*
+ * Whether the listener's access list refuses the client. Each list has a catch-all prefix for each family, so the
+ * lookup fails only while the list is being removed.
+ */
 __noinline bool is_denied(struct packet *packet, struct service *service)
 {
 	struct access_key key;

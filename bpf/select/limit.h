@@ -5,7 +5,7 @@
  * counted in jiffies times the rate. A connection then costs HZ, the capacity is HZ times the burst, and nothing is divided or
  * rounded.
  *
- * Only a new flow is charged, not one that is half open already or was picked up. Anyone can forge a first packet and empty another
+ * Only a new flow is charged, not one that is already half open or was adopted mid-stream. Anyone can forge a first packet and empty another
  * client's bucket. So with SETTINGS_PROVEN_*, only completed handshakes are charged: a SYN is refused if the bucket is empty, but
  * takes no token. At a listener with SNI routes, a client is always charged for its completed handshake, before its hello is stored.
  */
@@ -22,9 +22,9 @@ enum limit_action {
 };
 
 /*
- * Takes a token from a bucket, and returns false if it is empty. A time beyond the capacity was written at another
- * rate, and resets the bucket to full. The clock is read after the bucket, because with an older time, a bucket that
- * another CPU has just emptied would be reset too.
+ * Takes a token from a bucket, and returns false if it is empty. If *full_at is more than the capacity ahead of the
+ * clock, it was written at another rate, and the bucket is reset to full. The clock must be read after *full_at.
+ * Otherwise a bucket that another CPU has just emptied could seem too far ahead, and be reset too.
  */
 static __always_inline bool limit_take(__u64 *full_at, __u64 rate, __u64 cost, __u64 capacity, enum limit_action action)
 {
@@ -41,7 +41,9 @@ static __always_inline bool limit_take(__u64 *full_at, __u64 rate, __u64 cost, _
 	return false;
 }
 
-/* IPv6 clients count by their /64, because a client can use all addresses in it. */
+/*
+ * The key of a client's token bucket. IPv6 clients are limited per /64, because a client can use all addresses in it.
+ */
 static __always_inline struct source_key source_key_of(const struct flow_entry *entry)
 {
 	struct source_key key = {
@@ -52,7 +54,9 @@ static __always_inline struct source_key source_key_of(const struct flow_entry *
 	return key;
 }
 
-/* The buckets of clients are in an LRU map. A client that was evicted returns with a full bucket. */
+/*
+ * Applies the per-client limit. The buckets are in an LRU map, so a client that was evicted gets a full bucket again.
+ */
 static __always_inline bool limit_source(const struct flow_entry *entry, const struct settings *settings,
 					 enum limit_action action)
 {
@@ -87,7 +91,10 @@ static __always_inline bool limit_applies(bool source, const struct flow_entry *
 	       !(settings->flags & (source ? SETTINGS_PROVEN_SOURCES : SETTINGS_PROVEN_TARGETS));
 }
 
-/* Checks the client's or the target's limit for a new flow. UDP has no handshake, so it is exempt where only those are charged. */
+/*
+ * Checks the client's or the target's limit for a new flow. UDP is exempt from a limit that charges only completed
+ * handshakes.
+ */
 static __always_inline bool limit_allows_new(bool source, const struct flow_entry *entry,
 					     const struct settings *settings)
 {
@@ -100,8 +107,9 @@ static __always_inline bool limit_allows_new(bool source, const struct flow_entr
 }
 
 /*
- * Returns the limit that refuses a new flow, or REASON_NONE. A client that is over its limit takes no token of the target.
- * source_has_paid: the client was charged when it made its handshake with this host.
+ * Returns the reason of the limit that refuses a new flow, or REASON_NONE. A client that is over its limit takes no
+ * token from the target's bucket. source_has_paid means that the client was already charged for its handshake with the
+ * SYN proxy.
  */
 __noinline enum reason limit_check_new(struct flow_entry *entry, bool source_has_paid)
 {
@@ -117,8 +125,9 @@ __noinline enum reason limit_check_new(struct flow_entry *entry, bool source_has
 }
 
 /*
- * Returns the limit that refuses to complete a handshake, or REASON_NONE. The client's ACK is then dropped. It or the target's
- * SYN-ACK is retransmitted, and may find a token then.
+ * Returns the reason of the limit that refuses to complete a handshake, or REASON_NONE. After a refusal the client's
+ * ACK is dropped. The handshake can still complete when the client or the target retransmits, if a token is available
+ * by then.
  */
 __noinline enum reason limit_check_handshake(struct flow_entry *entry, bool source_has_paid)
 {
@@ -137,7 +146,7 @@ __noinline enum reason limit_check_handshake(struct flow_entry *entry, bool sour
 	return REASON_NONE;
 }
 
-/* Whether the limit of the entry's new target refuses a flow that is moved there. */
+/* Whether the limits of the entry's new target refuse a flow that is being reassigned to it. */
 __noinline bool limit_refuses_reselect(struct flow_entry *entry)
 {
 	const struct settings *settings = settings_find();

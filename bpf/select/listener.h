@@ -31,8 +31,8 @@ static __always_inline bool from_target_port(const struct flow_key *key)
 }
 
 /*
- * Whether this address is certainly no VIP, by a filter that the node writes. It saves two lookups for packets to other hosts that
- * only share a port with a listener.
+ * Whether this address is certainly not a VIP, according to a filter that the node writes. The filter saves two lookups
+ * for packets that go to other hosts, but to the same port as a listener's.
  */
 static __always_inline bool cannot_be_vip(const struct settings *settings, const __be32 *address)
 {
@@ -49,13 +49,15 @@ static __always_inline bool may_be_request(const struct settings *settings, cons
 	return !cannot_be_vip(settings, key->destination) && to_listener_port(key);
 }
 
-/* Whether a packet may be for a source address. The node adds those to the filter of VIPs. */
+/*
+ * Whether a packet may be addressed to a source address of full NAT. The node adds those addresses to the VIP filter.
+ */
 static __always_inline bool may_be_for_source(const struct settings *settings, const struct flow_key *key)
 {
 	return settings->port_sets && !cannot_be_vip(settings, key->destination);
 }
 
-/* Whether a port may belong to a listener's port range. This filter saves all other ports a lookup in the trie. */
+/* Whether a port may belong to a listener's port range. For all other ports, the lookup in the trie can be skipped. */
 static __always_inline bool may_be_in_range(__be16 port)
 {
 	const struct settings *settings = settings_find();
@@ -70,7 +72,7 @@ static __always_inline bool has_retiring_links(void)
 	return settings && settings->flags & SETTINGS_RETIRING;
 }
 
-/* One of a listener's :source-addresses of a family, wrapping around; SOURCE_NONE if it has none. */
+/* The nth of a listener's :source-addresses in a family, modulo their number; SOURCE_NONE if it has none. */
 static __always_inline __u8 nth_source(const struct service *service, __u8 family, __u32 n)
 {
 	const bool v6 = family == FAMILY_V6;
@@ -101,9 +103,9 @@ __noinline bool is_for_own_address(struct packet *packet)
 }
 
 /*
- * Looks for a listener by VIP, and then by interface. The latter is skipped for a packet with a VLAN tag, which belongs to another
- * interface than the one where it arrived. A listener for a single port wins over one for a range. A VIP is served on
- * every attached interface but a retiring one.
+ * Looks for a listener by VIP, and then by interface. The lookup by interface is skipped for a packet with a VLAN tag,
+ * because it belongs to a VLAN device and not to the interface where it arrived. A listener for a single port wins over
+ * one for a range. A VIP is served on every attached interface, except those in retiring_links.
  */
 static __always_inline struct service *listener_find(const struct packet *packet)
 {

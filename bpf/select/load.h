@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The present connections of each target, for least connections and :max-connections.
+ * Counts the current connections of each target, for least connections and :max-connections.
  *
- * A burst of SYNs arrives before any of its handshakes is complete, so those count too, as pending. A SYN may be forged, so it counts
- * for two seconds at most, and only to prefer one target to another. A target is full by its confirmed connections alone.
+ * A burst of SYNs arrives before any of its handshakes is complete, so incomplete handshakes count too, as pending. A SYN may be forged, so it counts
+ * for two seconds at most, and only to prefer one target to another. Only confirmed connections can make a target full.
  */
 #ifndef WEIR_SELECT_LOAD_H
 #define WEIR_SELECT_LOAD_H
@@ -15,13 +15,13 @@ static __always_inline struct load *load_of(__u32 target)
 	return bpf_map_lookup_elem(&loads, &target);
 }
 
-/* A clock for pending handshakes and first choices. */
+/* The time in seconds, for pending handshakes and for struct first_choice. */
 static __always_inline __u32 seconds(const struct settings *settings)
 {
 	return jiffies() / settings->hz;
 }
 
-/* The confirmed connections and the pending ones. */
+/* The number of a target's open connections plus its pending handshakes. */
 static __always_inline __u32 load_expected(const struct load *load, __u32 now)
 {
 	__u32 age = now - load->second;
@@ -46,7 +46,10 @@ static __always_inline bool is_target_full(__u32 target, const struct settings *
 	return settings->flags & SETTINGS_LIMIT_CONNECTIONS && load_is_full(load_of(target));
 }
 
-/* If two CPUs race when the second changes, some pending handshakes may be lost, which is harmless. */
+/*
+ * Counts a pending handshake. If two CPUs race at the start of a new second, some counts may be lost, which is
+ * harmless.
+ */
 static __always_inline void load_add_pending(__u32 target, __u32 now)
 {
 	struct load *load = load_of(target);

@@ -4,8 +4,8 @@
  * Maglev table of the client's group. Searching that table would be slow, so the node writes a list of each table's targets to the
  * map "members", at a sixteenth of the table's offset.
  *
- * A list has two counts, then the active targets, then the draining ones. Both parts are sorted. A draining target keeps
- * its UDP flows until the drain ends, and its stored clients. If there is room, the list ends with the weights of the active targets.
+ * A list has two counts, then the active targets, then the draining ones, each sorted by index. A draining target keeps
+ * its persistent clients, and its UDP flows until the drain ends. If they fit, the list ends with the active targets' weights.
  */
 #ifndef WEIR_SELECT_MEMBERS_H
 #define WEIR_SELECT_MEMBERS_H
@@ -15,9 +15,9 @@
 #define MEMBERS_SHARE 16
 #define MEMBERS_MIN_SLOTS (4 * MEMBERS_SHARE) /* smaller tables have no list; a single target has one slot */
 #define MEMBERS_UNLISTED 0xffff /* replaces the first count if the table is too small for its list to fit */
-#define MEMBERS_STEPS 15 /* of a binary search among 16,384 targets */
+#define MEMBERS_STEPS 15 /* enough steps for a binary search among 16,384 targets */
 #define MEMBERS_SEARCHED 1024 /* the most targets in a group, unless its host names have many addresses */
-#define SLOTS_IN_PART 96 /* searched in one call, because the verifier follows each iteration of a loop */
+#define SLOTS_IN_PART 96 /* slots searched per call; few, because the verifier follows each loop iteration */
 #define PARTS_SEARCHED 86 /* enough for 8,209 slots, the largest table whose list may not fit */
 
 /* An element of the map "members"; -1 if there is none. */
@@ -29,7 +29,7 @@ static __always_inline int member_word(__u32 position)
 	return word ? (__u16)(*word >> 16 * (position % SLOTS_IN_WORD)) : -1;
 }
 
-/* Where a table's list has its targets and their weights. Without a list both counts are 0. */
+/* Locates the targets and weights in a Maglev table's member list. If the table has no list, both counts are 0. */
 struct member_list {
 	__u32 first;
 	__u32 active;
@@ -98,7 +98,7 @@ static __always_inline bool list_has(struct member_list list, __u32 target, bool
 	       (or_draining && is_listed(list.first + list.active, list.draining, target));
 }
 
-/* Whether a target is an active member of a table, or with or_draining a draining one. */
+/* Whether a target is an active member of a Maglev table. With or_draining, a draining member counts too. */
 __noinline bool is_member(__u32 offset, __u32 size, __u32 target, bool or_draining)
 {
 	struct member_list list = member_list_of((struct group){ offset, size });
@@ -121,8 +121,8 @@ __noinline int nth_member(__u32 offset, __u32 size, __u32 n)
 }
 
 /*
- * Returns the nth member of a table, active or draining, or -1 after the last. A table with a single target has no
- * list.
+ * Returns the nth member of a Maglev table, active or draining, or -1 after the last. If the table has no member list,
+ * as with a single target, its slots are read instead.
  */
 static __always_inline int listed_member(struct group slice, __u32 n)
 {
@@ -135,11 +135,13 @@ static __always_inline int listed_member(struct group slice, __u32 n)
 
 enum serving {
 	SERVES_NEW,   /* a new connection */
-	SERVES_DATAGRAMS, /* a UDP flow that the target has already */
+	SERVES_DATAGRAMS, /* an existing UDP flow of this target */
 	SERVES_IF_SELECTED,   /* a new connection, and only if the Maglev table selects this target for it */
 };
 
-/* Whether the target of an existing flow may serve this packet. A UDP flow stays with its target if there is no other. */
+/*
+ * Whether the target of an existing flow may serve this packet. A UDP flow keeps its target if no other is available.
+ */
 __noinline bool may_serve(struct packet *packet, __u32 target, enum serving how)
 {
 	const struct settings *settings = settings_find();

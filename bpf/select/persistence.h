@@ -12,8 +12,8 @@
 #include "select/persistence_key.h"
 
 /*
- * Returns the nth member of a table, including draining ones, if it is on the stored server. Returns 0 if it is not,
- * and -1 after the last.
+ * Returns the target index of a Maglev table's nth member, active or draining, if that target has the stored server's
+ * address. Returns 0 if it has another address, and -1 after the last member.
  */
 __noinline int member_on_server(struct choice *choice, struct persistence *stored, __u32 n)
 {
@@ -63,8 +63,9 @@ static __always_inline int stored_target(struct choice *choice, struct persisten
 }
 
 /*
- * Round robin and least connections would scatter a new client's simultaneous connections, so the first choice is
- * cached for a second or two. At worst, a flood evicts entries from this cache.
+ * Returns a client's entry in the cache of first choices. Round robin and least connections would scatter a new
+ * client's simultaneous connections, so the target of its first one is cached for a second or two. At worst, a flood
+ * evicts entries from this cache.
  */
 static __always_inline struct first_choice *first_choice_of(__u32 client)
 {

@@ -5,9 +5,9 @@
  * 1. :allow and :deny.
  * 2. Stored persistence.
  * 3. The algorithm. For round robin the node fills the table with the targets in rotation, and a counter selects the slot.
- * 4. :max-connections. In place of a target that is filling up, the least loaded one with room is taken.
+ * 4. :max-connections. If pending handshakes would fill the target, the least loaded one with spare capacity is used.
  *
- * pool_select() changes nothing, because the packet may repeat an earlier one, or come again at TC. pool_commit() follows a new flow.
+ * pool_select() has no side effects, because the packet may be a retransmission, or be processed again at TC.
  */
 #ifndef WEIR_SELECT_POOL_H
 #define WEIR_SELECT_POOL_H
@@ -17,14 +17,17 @@
 
 #define LEAST_SAMPLE 64 /* in a larger group, least connections compares only this many targets */
 
-/* Whether pool_select() must choose for a listener. */
+/* Whether a listener's targets must be chosen by pool_select(), and not by the hash alone. */
 static __always_inline bool is_pooled(const struct service *service, const struct settings *settings)
 {
 	return service->flags & (SERVICE_TURNS | SERVICE_LEAST | SERVICE_STORED) ||
 	       settings->flags & SETTINGS_LIMIT_CONNECTIONS;
 }
 
-/* Returns the round robin counter. Identical groups share a number, so the index includes the proxy. */
+/*
+ * Returns a group's round robin counter. Its index includes the proxy's ID, because identical groups of different
+ * proxies share one group number.
+ */
 static __always_inline __u64 *round_robin_counter(const struct packet *packet, const struct service *service,
 						  const struct choice *choice)
 {
@@ -33,20 +36,20 @@ static __always_inline __u64 *round_robin_counter(const struct packet *packet, c
 	return bpf_map_lookup_elem(&turns, &index);
 }
 
-/* A search among a table's members. */
+/* The state of a search for the least loaded member of a Maglev table. */
 struct search {
 	struct member_list list;
 	__u32 now;
-	__u32 load; /* this and the next two describe the best target so far; weight 0: none yet */
+	__u32 load; /* load, weight and target describe the best target so far; weight 0: none yet */
 	__u16 weight;
 	__u16 target;
-	__u16 preferred; /* wins ties, so that equal loads are spread by weight */
-	bool has_room; /* the best target is not filling up */
+	__u16 preferred; /* this target wins ties, so that equally loaded targets are chosen by weight */
+	bool has_room; /* the best target is below its limit, even with its pending handshakes */
 };
 
 /*
- * Compares the nth active member with the best so far, and returns whether the best has spare capacity. Avoids
- * division, which is slow.
+ * Compares the nth active member with the best so far, and returns whether the best has spare capacity. The loads per
+ * weight are compared by cross-multiplying, because division is slow.
  */
 __noinline bool compare_member(struct search *search, __u32 n)
 {
@@ -77,7 +80,7 @@ __noinline bool compare_member(struct search *search, __u32 n)
 	return search->has_room;
 }
 
-/* The target with the fewest connections for its weight; -1 if all are full. */
+/* The target with the fewest connections relative to its weight; -1 if all are full. */
 static __always_inline int least_loaded(const struct choice *choice, __u32 preferred, __u32 now)
 {
 	struct search search = { .list = member_list_of(choice->slice), .load = 1, .preferred = preferred, .now = now };
@@ -93,7 +96,10 @@ static __always_inline int least_loaded(const struct choice *choice, __u32 prefe
 	return search.weight ? search.target : -1;
 }
 
-/* Returns the index of a new flow's target, or the negated reason why there is none. index is the stored target, or -1. */
+/*
+ * Returns the index of a new flow's target, or a negated enum reason if there is none. The parameter "index" is the
+ * target that persistence has chosen, or -1.
+ */
 __noinline int pool_select(struct packet *packet, struct service *service, struct choice *choice, int index)
 {
 	const struct settings *settings = settings_find();
@@ -123,7 +129,10 @@ __noinline int pool_select(struct packet *packet, struct service *service, struc
 	return index < 0 ? -REASON_TARGET_FULL : index;
 }
 
-/* Updates round robin, the first choice and the pending count for a new flow. */
+/*
+ * Applies the side effects of pool_select() once the flow is opened: updates the round robin counter, the cache of
+ * first choices, and the target's pending handshakes.
+ */
 __noinline int pool_commit(struct packet *packet, struct service *service, struct choice *choice, __u32 target)
 {
 	const struct settings *settings = settings_find();

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Decides which refused clients get an answer. output/reject.h sends it. */
+/* Decides which refused clients get an RST or an ICMP error. output/reject.h sends it. */
 #ifndef WEIR_SELECT_REJECTION_H
 #define WEIR_SELECT_REJECTION_H
 
@@ -12,8 +12,9 @@ static __always_inline bool is_always_answered(enum reason reason)
 }
 
 /*
- * Whether a packet that is dropped for this reason gets an RST or an ICMP error. If only a connection's own target is missing while
- * the group has others, it gets none: this node may just know fewer targets than the peer that carried the connection.
+ * Whether a packet that is dropped for this reason gets an RST or an ICMP error. It gets neither if its connection's
+ * target is unknown but the group has other targets. The connection may still be valid then, because this node may know
+ * fewer targets than the peer that owned it.
  */
 __noinline bool is_rejected(struct packet *packet, enum reason reason)
 {

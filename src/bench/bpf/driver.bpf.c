@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * Runs a program on each packet of a plan. The header is restored each time, because under BPF_PROG_TEST_RUN a program
- * gets the packet as its last run left it. That overhead is measured with `nothing` and subtracted.
+ * Runs a program on each packet of a plan. The header is restored each time, because BPF_PROG_TEST_RUN does not undo
+ * the previous run's changes to the packet. That overhead is measured with the program `nothing`, and subtracted.
  */
 #include "plan.h"
 

@@ -28,7 +28,7 @@ struct {
 	__type(value, __u64);
 } counts SEC(".maps");
 
-/* Where `redirect` sends everything. */
+/* The interface to which the program `redirect` sends every frame. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, 1);
@@ -39,7 +39,10 @@ struct {
 /* The number of words written in a 60-byte frame: a little more than the headers up to UDP. */
 #define GENERATED_WORDS 7
 
-/* The kernel recycles the pages of live frames without resetting them: the whole header is written for every packet. */
+/*
+ * Writes the whole header for every packet, because the kernel recycles the pages of live frames without resetting
+ * them.
+ */
 SEC("xdp.frags")
 int generate(struct xdp_md *context)
 {

@@ -16,7 +16,7 @@
 
 enum pick {
 	PICK_SAME = 0,    /* always flow 0 */
-	PICK_RANDOM = 1,   /* any of mask + 1 flows */
+	PICK_RANDOM = 1,   /* a random flow from 0 to mask */
 	PICK_SEQUENCE = 2, /* the next flow */
 };
 
@@ -25,12 +25,12 @@ struct plan {
 	__u64 answer[FRAME_WORDS]; /* a reply of the same flow, sent after each frame */
 	__u32 address_at; /* offset of the client's address, or of its last word */
 	__u32 port_at;   /* offset of the client's port */
-	__u32 answer_address_at; /* 0: frames without answers */
+	__u32 answer_address_at; /* 0: no replies are sent */
 	__u32 answer_port_at;
-	__u32 mask; /* flows - 1, a power of two - 1 */
+	__u32 mask; /* the number of flows minus 1; that number is a power of two */
 	__u32 pick; /* enum pick */
 	__u32 program;  /* driver: the program to run */
-	__u32 interface; /* generator: where frames leave */
+	__u32 interface; /* generator: the outgoing interface */
 	__u32 client; /* last word of flow 0's client address, host order */
 	__u32 flow; /* the flow of the last frame; with PLAN_ANSWERS its reply comes next */
 	__u64 random;
@@ -65,7 +65,7 @@ static __always_inline __u32 plan_flow(struct plan *plan)
 	}
 }
 
-/* Writes a header for a flow. False: the packet is too short. */
+/* Writes the header of a flow's packet. Returns false if the packet is too short. */
 static __always_inline int plan_fill(struct plan *plan, const struct xdp_md *context, __u32 words, __u32 flow,
 				     __be32 *client, const __u64 *frame, __u32 address_at, __u32 port_at)
 {
@@ -91,8 +91,8 @@ static __always_inline int plan_fill(struct plan *plan, const struct xdp_md *con
 }
 
 /*
- * Writes the first words of the next frame, which undoes a program's changes to the last one. The number of words must
- * be a constant that covers the ports. Returns false if the packet is too short.
+ * Writes the first words of the next frame, and so undoes a program's changes to the previous frame. "words" must be a
+ * constant that is large enough to include the ports. Returns false if the packet is too short.
  */
 static __always_inline int plan_write(struct plan *plan, const struct xdp_md *context, __u32 words, __be32 *client)
 {

@@ -189,7 +189,9 @@ static int age(void *map, const void *key, struct nat_entry *entry, const __u64 
 	return 0;
 }
 
-/* As age_flows in table.bpf.c. */
+/*
+ * Spreads the entries' last-seen times over the past second, as under steady traffic. See age_flows() in table.bpf.c.
+ */
 SEC("xdp.frags")
 int age_entries(struct xdp_md *context)
 {

@@ -16,7 +16,7 @@ struct nat_key {
 	__u32 protocol;
 };
 
-/* Where a frame leaves: destination and source MAC. */
+/* A next hop: the outgoing interface, then the destination and source MACs. */
 struct nat_way {
 	__u32 interface;
 	__u8 macs[12];

@@ -23,7 +23,7 @@ struct pair_entry {
 	__u64 words[8];
 };
 
-/* The prototype's table, which also determines the size. */
+/* The prototype's table. This program shares it, so the size declared here does not apply. */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
 	__uint(max_entries, 1);
@@ -36,7 +36,7 @@ struct walk {
 	struct flow_entry entry; /* the current entry */
 	struct hop hop; /* the next hop to the clients */
 	__u64 random;
-	__u64 sum; /* so that nothing is optimised away */
+	__u64 sum; /* collects the results, so that the compiler cannot optimise the lookups away */
 	__u64 missed;
 	__u32 mask;
 	__u32 client;
@@ -84,7 +84,10 @@ static __always_inline void begin(struct walk *walk)
 	entry->flow.address = address_word(entry->addresses.target);
 }
 
-/* The source of a flow is numbered like its client, so that a plan can make its replies. Source addresses count from 1. */
+/*
+ * Adds a full NAT flow. Its source address and port are derived from the flow's number, like its client's, so that a
+ * plan can generate its replies. Source address indices start at 1.
+ */
 static __always_inline bool add_translated(struct flow_entry *entry, __u32 number)
 {
 	struct port_key key;
@@ -135,7 +138,7 @@ int add_flows(struct xdp_md *context)
 	return XDP_PASS;
 }
 
-/* What flow_find_established() does without a packet. */
+/* Looks up a random flow with flow_find_established(). If "really" is false, it only builds the key, as a baseline. */
 __noinline int look_once(bool really)
 {
 	const struct settings *settings = settings_find();
@@ -267,8 +270,9 @@ static int age(void *map, const void *key, struct flow_bucket *bucket, struct ag
 }
 
 /*
- * Last-seen is written once a second: under steady traffic the flows' ages are spread over that second. A benchmark's
- * short bursts would otherwise write all of them, or none. (Half of it is left for the burst.)
+ * Gives the flows random ages. flow.seen is updated once a second, so under steady traffic the ages are spread over
+ * that second. Without this, a short benchmark burst would update either all flows or none. Ages stay below half a
+ * second, to leave the other half for the burst.
  */
 SEC("xdp.frags")
 int age_flows(struct xdp_md *context)

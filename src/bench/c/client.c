@@ -10,7 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define PATIENCE 5.0 /* seconds after which a handshake counts as broken */
+#define PATIENCE 5.0 /* the timeout in seconds, after which a handshake counts as failed */
 #define SAMPLES (1 << 20)
 
 static enum kind kind;
@@ -31,7 +31,10 @@ static double now(void)
 	return time.tv_sec + time.tv_nsec / 1e9;
 }
 
-/* Seconds of work of all processors. Taken from their idle time, which the kernel measures, while it only samples the busy time. */
+/*
+ * The busy time of all CPUs, in seconds. It is derived from the idle time, because the kernel measures idle time
+ * exactly but only samples busy time.
+ */
 static double machine_seconds(void)
 {
 	FILE *file = fopen("/proc/stat", "r");
@@ -88,7 +91,7 @@ static enum progress go_on(struct talk *talk, double until)
 	return !length && talk->received == 1 ? DONE : BROKEN;
 }
 
-/* With no connections wanted, it returns as soon as those under way have ended. */
+/* Keeps this many connections running until the deadline. With 0, it returns once the current ones have ended. */
 static void run(int connections, double until)
 {
 	struct epoll_event events[EVENTS];
@@ -125,7 +128,7 @@ static void measure(int connections, double seconds)
 
 	handshakes = bytes = 0;
 	run(connections, began + seconds);
-	/* Pending handshakes have cost work already, so they count, but a stalled one must not determine the rate. */
+	/* Wait briefly for pending handshakes: they have already used CPU time, but a stalled one must not skew the rate. */
 	run(0, now() + seconds / 5);
 	printf("{\"seconds\": %f, \"machineSeconds\": %f, \"handshakes\": %ld, \"bytes\": %ld, ", now() - began,
 	       machine_seconds() - worked, handshakes, bytes);

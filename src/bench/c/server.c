@@ -7,7 +7,7 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
-/* A listening socket is polled as a talk that is not marked as a server. */
+/* Opens a listening socket. It is polled as a struct talk with is_server false, unlike the accepted connections. */
 static void listen_on(const char *port, int poll)
 {
 	struct sockaddr_in address = address_of("0.0.0.0", port);

@@ -49,7 +49,7 @@ int socket_new(void)
 	return made;
 }
 
-/* Sessions are resumed in TLS 1.2, because 1.3 exchanges keys even then. */
+/* RESUMED uses TLS 1.2, because TLS 1.3 performs a key exchange even when it resumes a session. */
 SSL_CTX *context_new(enum kind kind, bool is_server)
 {
 	SSL_CTX *context = SSL_CTX_new(TLS_method());
@@ -102,7 +102,7 @@ struct talk *talk_new(int socket, int poll, SSL_CTX *context, bool is_server)
 	return talk;
 }
 
-/* Sends this end's flights, and compares the other's with the recording. */
+/* Sends this endpoint's recorded flights, and compares the received flights with the recording. */
 static enum progress replay(struct talk *talk)
 {
 	char got[FLIGHT_ROOM];
@@ -135,7 +135,7 @@ static enum progress negotiate(struct talk *talk)
 	case SSL_ERROR_WANT_WRITE:
 		return WAITS;
 	default:
-		ERR_clear_error(); /* or it would count for the next connection too */
+		ERR_clear_error(); /* otherwise the next connection would see this error too */
 		return BROKEN;
 	}
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * One connection of the benchmark's TLS client or server, which never blocks. After the handshake the server sends one byte and
- * closes, or sends without end. Keys and recorded flights are files in the working directory.
+ * One non-blocking connection of the benchmark's TLS client or server. After the handshake the server either sends one
+ * byte and closes, or streams data indefinitely. Keys and recorded flights are files in the working directory.
  */
 #ifndef WEIR_BENCH_TALK_H
 #define WEIR_BENCH_TALK_H
@@ -23,7 +23,7 @@ struct talk {
 	int socket;
 	bool is_server;
 	bool has_shaken;
-	SSL *tls;   /* NULL: the flights are recorded ones */
+	SSL *tls;   /* NULL: recorded flights are replayed instead */
 	int flight; /* the current flight */
 	size_t at;  /* the bytes of that flight transferred so far */
 	double began;
@@ -38,7 +38,7 @@ SSL_CTX *context_new(enum kind kind, bool is_server);
 FILE *flight_open(int flight, const char *mode);
 void flights_load(void);
 
-/* context: NULL for recorded flights. */
+/* Registers a connection with epoll. If context is NULL, the connection replays recorded flights. */
 struct talk *talk_new(int socket, int poll, SSL_CTX *context, bool is_server);
 enum progress talk_shake(struct talk *talk);
 void talk_end(struct talk *talk);

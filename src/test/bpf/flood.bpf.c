@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * A SYN flood: every run writes a whole new frame (the kernel recycles pages without clearing them) from a random address
- * of 10.64.0.0/10 and a random port, with right checksums, and sends it out. The test fills in where from and to.
+ * Generates a SYN flood. Each run sends a SYN with valid checksums, from a random address in 10.64.0.0/10 and a random
+ * port. It writes the whole frame, because the kernel recycles pages without clearing them. The test defines the
+ * interface, the MACs and the destination as macros.
  */
 #include <linux/bpf.h>
 #include <linux/if_ether.h>

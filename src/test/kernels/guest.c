@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Runs in the guest: loads the data path's objects as the node does (one set of maps), and sends packets through
- * it. Prints one line for each thing it looked at, beginning with "ok" or "FAIL"; exit code 1 if there was a FAIL.
+ * it. Prints one line per check, beginning with "ok" or "FAIL". The exit code is 1 if a check failed.
  *
  *   guest DIRECTORY INTERFACE PEER
  *
@@ -23,13 +23,13 @@
 #include "guest.h"
 
 #define TCX_INGRESS 46
-#define LOG_SIZE (16 << 20) /* the most that 5.15 takes */
+#define LOG_SIZE (16 << 20) /* the largest verifier log that Linux 5.15 accepts */
 #define LOG_STATISTICS 4
 
 static const char *const object_names[] = { "weir_xdp",   "weir_tc",    "weir_expire",
 					    "weir_order", "weir_hello", "weir_lost" };
 #define OBJECTS 6
-#define PROGRAMS 8 /* at most, of one object */
+#define PROGRAMS 8 /* the most programs in one object */
 static struct bpf_object *objects[OBJECTS];
 static char log_text[LOG_SIZE];
 static int failures;
@@ -138,7 +138,7 @@ static void explain_program(const char *directory, const char *name, const char 
 	bpf_object__for_each_program(program, object)
 	{
 		bpf_program__set_autoload(program, !strcmp(only, bpf_program__name(program)));
-		/* At level 0, libbpf asks for the reasons only after a refusal. */
+		/* At log level 0, libbpf requests the verifier's log only after a load has failed. */
 		bpf_program__set_log_buf(program, log_text, sizeof(log_text));
 	}
 	if (bpf_object__load(object)) {
@@ -196,7 +196,7 @@ static void attach(int interface, int peer)
 {
 	LIBBPF_OPTS(bpf_link_create_opts, no_options);
 
-	/* Attach natively first, because only then can a test run name this interface as the ingress. */
+	/* Attach in native mode first, because only then does BPF_PROG_TEST_RUN accept this ingress interface. */
 	check(!bpf_xdp_attach(interface, program_of("weir_xdp"), XDP_FLAGS_DRV_MODE, NULL), "attach: weir_xdp, native");
 	check(!bpf_xdp_attach(peer, program_of("weir_xdp"), XDP_FLAGS_SKB_MODE, NULL), "attach: weir_xdp, generic");
 	check(bpf_link_create(program_of("weir_xdp"), if_nametoindex("lo"), BPF_XDP, &no_options) >= 0,

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include "abi/abi.h"
 
-/* Prints the line, with its verdict in front; returns the verdict. */
+/* Prints "ok" or "FAIL" followed by the description, and returns "fine". */
 bool check(bool fine, const char *what);
 
 /* A map of the loaded objects, NULL if there is none of this name. */
@@ -16,16 +16,16 @@ struct bpf_map *map_of(const char *name);
 /* A loaded program's descriptor, negative if there is none of this name. */
 int program_of(const char *name);
 
-/* One element of an array; *value is left as it was when there is none. */
+/* Reads one element of an array map. Leaves *value unchanged if there is no such element. */
 void read_element(const char *map, __u32 index, void *value);
 
-/* One listener on port 80, with one target a family behind the same interface. */
+/* Configures one listener on port 80, with one target per address family behind the same interface. */
 void configure(int interface);
 
-/* Opens connections through each program; returns how many are confirmed afterwards, if all went well. */
+/* Opens connections through each program, and returns how many of them were confirmed. */
 int send_packets(int interface);
 
-/* Makes every timeout as short as it can be. */
+/* Sets all flow timeouts to 0, so that every flow expires. */
 void end_all_flows(void);
 
 #endif

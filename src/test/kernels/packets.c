@@ -27,7 +27,7 @@ enum tcp_flag {
 };
 
 struct party {
-	struct in6_addr address; /* an IPv4 address stands in the first word */
+	struct in6_addr address; /* an IPv4 address is stored in the first word */
 	__u16 port;
 };
 
@@ -104,7 +104,10 @@ static struct frame segment(int family, struct party from, struct party to, __u8
 	return frame;
 }
 
-/* Whether the frame goes from one to the other, with one hop less (unless the stack sends it) and right checksums. */
+/*
+ * Whether the frame has these endpoints and valid checksums. If mac is given, it must be the destination MAC, and the
+ * TTL must be decremented.
+ */
 static bool is_between(const struct frame *frame, int family, struct party from, struct party to, const char *mac)
 {
 	const struct iphdr *v4 = (void *)(frame->bytes + ETH_HLEN);
@@ -122,7 +125,7 @@ static bool is_between(const struct frame *frame, int family, struct party from,
 	       tcp->dest == htons(to.port) && segment_sum(frame, family) == 0xffff;
 }
 
-/* Sends the frame through a program as if it came in (or, on egress, went out) by the interface; the verdict. */
+/* Runs a program on the frame, as if it were received on the interface (or sent, for egress). Returns the verdict. */
 static int run(const char *program, int interface, struct frame *frame)
 {
 	struct xdp_md xdp = { .data_end = frame->size, .ingress_ifindex = interface };
@@ -144,7 +147,7 @@ static int sent_on(const char *program)
 	return !strcmp(program, "weir_xdp") ? XDP_TX : TC_ACT_REDIRECT;
 }
 
-/* Whether a record of the flow table is that connection's, and confirmed. */
+/* Whether the flow table has an established record for this connection. */
 static bool is_established(int family, struct party client, struct party vip)
 {
 	struct flow_bucket bucket;
@@ -172,7 +175,7 @@ static bool step(const char *program, int interface, int family, struct frame fr
 	return check(verdict == sent_on(program) && is_between(&frame, family, between[0], between[1], mac), line);
 }
 
-/* A handshake and a first segment; whether the connection is confirmed in the end. */
+/* Sends a handshake and a first segment, and returns whether the connection is confirmed afterwards. */
 static bool connect_through(const char *there, const char *back, int family, int interface, __u16 client_port)
 {
 	struct party client = party(family, "10.0.0.2", "fd00::2", client_port);
@@ -222,7 +225,7 @@ static void write_target(int family, __u32 index, __u32 slice)
 	struct party party_of = party(family, "10.0.0.3", "fd00::3", TARGET_PORT);
 	struct target target = { .port = htons(TARGET_PORT), .family = family };
 	struct target_key key = { .port = htons(TARGET_PORT), .family = family };
-	__u64 word = index; /* its first slot */
+	__u64 word = index; /* the first slot in this word holds the target's index */
 	struct group group = { .offset = SLOTS_IN_WORD * index, .size = 1 };
 
 	memcpy(target.address, &party_of.address, sizeof(target.address));
@@ -259,7 +262,7 @@ void configure(int interface)
 	struct service_key key = { .interface = interface, .port = htons(LISTENER_PORT), .protocol = IPPROTO_TCP };
 	struct service service = { .proxy = 1 };
 	struct link link = { .flags = LINK_REDIRECT };
-	__u64 station = (__u64)interface << 48; /* the frames' destination is all zeros */
+	__u64 station = (__u64)interface << 48; /* the test frames' destination MAC is all zeros */
 	__u32 here = 1;
 
 	write_target(FAMILY_V4, 1, 0);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A switch's access port for VLAN 7, for machines whose own kernel has no VLANs. At the port: push comes in, pop goes out. */
+/*
+ * Emulates a switch's access port for VLAN 7, for hosts whose kernel has no VLAN support. "push" tags the frames that
+ * enter the port, and "pop" untags those that leave it.
+ */
 #include <linux/bpf.h>
 #include <linux/pkt_cls.h>
 #include <bpf/bpf_endian.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* One map of each kind the binding knows, and programs that touch them. */
+/* One map of each type that the Java binding of libbpf supports, and programs that use them. */
 #include <linux/bpf.h>
 #include <bpf/bpf_helpers.h>
 
