@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The pipeline, for both directions, both families and all hooks. A request is a client's packet, and a reply is a target's.
+ * The packet pipeline, for both directions, both address families and all hooks. A request is a client's packet, and a
+ * reply is a target's.
  *
- * A flow is half open until its client has proven its address, and confirmed from then on. Only half-open flows are evicted. A
- * shadow is the replicated copy of a flow that another node of the cluster (a peer) carries. flow/state.h has all states.
+ * A flow is half open until its client has shown that its address is not forged, and confirmed from then on. Only
+ * half-open flows are evicted. A shadow is the replicated copy of a flow that another node of the cluster (a peer)
+ * owns. flow/state.h lists all states.
  *
- * Each step works on the per-CPU scratch memory and returns the step that comes next, so a packet skips those that it does not need.
- * The steps are called from here and not from each other, which gives each of them the whole stack.
+ * Each step works on the per-CPU scratch memory and returns the next step, so a packet skips the steps that it does
+ * not need. The steps are called from here and not from each other, so that each can use the whole BPF stack.
  */
 #ifndef WEIR_BALANCE_H
 #define WEIR_BALANCE_H
@@ -34,7 +36,7 @@ static __always_inline enum step find_flow(hook_context *context, struct scratch
 	return step;
 }
 
-/* The steps that give a new flow its target and its source. */
+/* Runs the steps that give a new flow its target and, in full NAT, its source address and port. */
 static __always_inline enum step begin_flow(hook_context *context, struct scratch *scratch, enum step step)
 {
 	if (step == STEP_OPEN_FLOW)
@@ -48,7 +50,10 @@ static __always_inline enum step begin_flow(hook_context *context, struct scratc
 	return step;
 }
 
-/* Returns the verdict. Only replies are translated at egress. The flag is a constant, so the steps for requests are compiled out. */
+/*
+ * Runs the pipeline and returns the packet's verdict. At egress only replies are translated. The egress parameter is a
+ * compile-time constant, so the egress program contains none of the steps for requests.
+ */
 static __always_inline int balance(hook_context *context, struct scratch *scratch, bool egress)
 {
 	enum step step = hook_parse(context, scratch, egress);
@@ -63,7 +68,10 @@ static __always_inline int balance(hook_context *context, struct scratch *scratc
 	if ((step == STEP_OPEN_FLOW || step == STEP_RESELECT) && !egress)
 		step = begin_flow(context, scratch, step);
 
-	/* The packet advances the handshake. A complete handshake confirms the flow, and so does the first packet of a shadow. */
+	/*
+	 * Track the handshake. A flow is confirmed when its handshake completes, and a shadow by the first packet that matches
+	 * it.
+	 */
 	if (step == STEP_TRACK_UNCONFIRMED_REQUEST && !egress)
 		step = track_unconfirmed_request(context, scratch);
 	if (step == STEP_TRACK_UNCONFIRMED_REPLY)

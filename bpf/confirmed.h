@@ -101,8 +101,8 @@ static __always_inline enum flow_state confirmed_change(const struct scratch *sc
 }
 
 /*
- * Whether the packet could change its flow's state although the NIC may have stripped its VLAN tag. XDP cannot tell then which
- * interface the packet belongs to, and leaves it to TC, which sees the tag.
+ * Whether the packet must be left to TC because it could change its flow's state and the NIC may have stripped its VLAN
+ * tag. Without the tag, XDP cannot tell which interface the packet belongs to. TC still sees the tag.
  */
 static __always_inline bool must_defer_for_vlan(const struct scratch *scratch)
 {
@@ -117,8 +117,8 @@ static __always_inline void wake_if_silent(const struct scratch *scratch, const 
 }
 
 /*
- * Refreshes flow->seen for a packet without SYN, FIN or RST, at most once a second. Traffic a second after an RST means that the RST
- * was forged or that a new connection has begun, so the reset is undone.
+ * Refreshes flow->seen for a packet without SYN, FIN or RST, at most once a second. Also clears FLOW_RESET, because
+ * traffic a second after an RST means that the RST was forged or that a new connection has begun.
  */
 static __always_inline void track_data(const struct scratch *scratch, struct flow *flow,
 				       const struct settings *settings)
@@ -139,7 +139,7 @@ static __always_inline void track_close(hook_context *context, const struct scra
 
 	mode_note_fin(context, &scratch->packet, flow, direction);
 	closing = mode_close(context, &scratch->packet, flow, direction);
-	flow->seen = jiffies(); /* first, or expiry could apply the short timeout of CLOSING to the old time */
+	flow->seen = jiffies(); /* set first, or expiry could apply CLOSING's short timeout to the old timestamp */
 	if (confirmed_change(scratch, closing.event, closing.flags) != FLOW_ESTABLISHED ||
 	    closing.event != ON_TARGET_RST || elapsed(flow->created, jiffies()) > settings->hz)
 		return;
@@ -149,8 +149,8 @@ static __always_inline void track_close(hook_context *context, const struct scra
 }
 
 /*
- * After a client's RST, the next connection from its port needs a new selection: round robin, connection limits and
- * retries apply to it.
+ * Whether the client has reset this flow and its next connection must select a target again, so that round robin,
+ * connection limits and retries apply to that connection.
  */
 static __always_inline bool needs_new_selection(const struct flow *flow, const struct service *service)
 {
@@ -177,9 +177,10 @@ static __always_inline bool syn_opens_second_flow(struct packet *packet, const s
 }
 
 /*
- * Handles a SYN on a confirmed flow. If the target has closed the flow, the SYN replaces it. Otherwise the SYN may be forged, and must
- * neither end nor move the flow. The SYN goes to the flow's target if that still takes connections. If not, it opens a second,
- * half-open flow. The second flow replaces the first only when its handshake is complete, see yield_to_newer_flow().
+ * Handles a SYN that matches a confirmed flow. If the target has closed the flow, the SYN replaces it. Otherwise the
+ * SYN may be forged, so it must neither end the flow nor change the flow's target. It is forwarded to that target if
+ * the target still accepts connections. If not, it opens a second, half-open flow, which replaces the first only when
+ * its handshake is complete; see yield_to_newer_flow().
  */
 static __always_inline enum step track_syn(struct scratch *scratch, struct flow *flow)
 {
@@ -190,7 +191,7 @@ static __always_inline enum step track_syn(struct scratch *scratch, struct flow 
 		confirmed_change(scratch, ON_END, 0);
 		return without_confirmed_flow(scratch);
 	}
-	if (hook_made_syn()) /* delayed binding has repeated its SYN while another CPU confirmed the flow */
+	if (hook_made_syn()) /* delayed binding resent its SYN while another CPU confirmed the flow */
 		return STEP_TRANSLATE;
 	service = listener_find(&scratch->packet);
 	if (is_denied(&scratch->packet, service))
@@ -244,8 +245,9 @@ static __always_inline bool end_udp_if_target_gone(struct scratch *scratch, stru
 }
 
 /*
- * Whether a peer has balanced this direct server return request to this host. The local flow is left over from when
- * this node had the VIP. The peer takes it over once it is idle, and a SYN ends it.
+ * Whether a peer has already balanced this direct server return request to the server on this host, so that the local
+ * flow must not forward it again. That flow is left over from when this node had the VIP. The peer takes the flow over
+ * once it is idle here, and a SYN ends it.
  */
 static __always_inline bool yields_to_own_server(hook_context *context, struct scratch *scratch)
 {
@@ -269,7 +271,7 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
 		return STEP_DEFER;
 	packet = &scratch->packet;
 	if (packet->tcp_flags & TCP_RST &&
-	    mode_accepts_proof(context, &scratch->packet)) /* it answers a SYN challenge, and is not for this flow */
+	    mode_accepts_proof(context, &scratch->packet)) /* the RST answers a SYN challenge, not this flow */
 		return refuse(scratch, REASON_SYN_CHALLENGED);
 	if (yields_to_own_server(context, scratch))
 		return refuse(scratch, REASON_LOCAL_TARGET);
@@ -292,8 +294,9 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
 }
 
 /*
- * Whether a reply belongs to a newer, half-open flow from the same client port to the same target. Once the target has closed the old
- * flow, every reply does. Before that only a SYN-ACK or an RST does, because the new SYN may be forged and the old connection alive.
+ * Whether a reply belongs to a newer, half-open flow from the same client port to the same target. Once the target has
+ * closed the old flow, every reply belongs to the newer one. Before that, only a SYN-ACK or an RST does, because the
+ * new SYN may have been forged and the old connection may still be alive.
  */
 static __always_inline bool reply_belongs_to_newer_flow(struct scratch *scratch, const struct flow *flow)
 {
@@ -309,8 +312,9 @@ static __always_inline bool reply_belongs_to_newer_flow(struct scratch *scratch,
 }
 
 /*
- * A target that sends a new SYN-ACK has forgotten the old connection. If it answers a client that has bypassed the VIP (flow/direct.h),
- * the flow ends. Otherwise a closing flow starts again. An established one stays, because the SYN-ACK may be a retransmission.
+ * Handles a target's SYN-ACK on a confirmed flow. If it answers a client that has bypassed the VIP (flow/direct.h), the
+ * flow ends. Otherwise a closing flow is restarted, because the target has accepted a new connection. An established
+ * flow is not changed, because the SYN-ACK may be a retransmission.
  */
 static __always_inline enum step track_syn_ack(hook_context *context, struct scratch *scratch, const struct flow *flow)
 {
@@ -320,15 +324,16 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 		confirmed_change(scratch, ON_END, 0);
 		return without_confirmed_flow(scratch);
 	}
-	/* If a client's new SYN never reaches the target by this flow, there is nothing to restart. */
+	/* If mode_reopens(), every new SYN opens a flow of its own, so this SYN-ACK cannot restart the old flow. */
 	if (flow->state == FLOW_CLOSING && !(flow->flags & FLOW_CLOSED_BY_TARGET) && !mode_reopens(flow, NULL))
 		confirmed_change(scratch, ON_RESTART, 0);
 	return STEP_TRANSLATE;
 }
 
 /*
- * Applies mode/proxy_guard.h to a reply. A SYN-ACK shows that the target has forgotten the connection, unless it is a late copy. So it
- * is treated like a client's RST, which a later packet of the target can undo. An RST of the target cannot be undone.
+ * Applies the rules of mode/proxy_guard.h to a reply. A SYN-ACK means that the target has forgotten the connection,
+ * unless the SYN-ACK is a late duplicate. Because of that doubt it only sets FLOW_RESET, as a client's RST does, and a
+ * later packet from the target can clear the flag. An RST from the target is final.
  */
 __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 {
@@ -354,7 +359,10 @@ __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 	return is_from_target(context, packet, flow->target) ? STEP_TRACK_CONFIRMED_REPLY : STEP_TRANSLATE;
 }
 
-/* Only a reply that passes the reverse path check closes or restarts a flow. Other replies may be forged, and are only translated. */
+/*
+ * Updates a confirmed flow's state from a reply. Only a reply that passes the reverse path check can close or restart
+ * the flow. Other replies may be forged, so they are only translated.
+ */
 __noinline enum step track_confirmed_reply(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();

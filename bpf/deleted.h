@@ -2,9 +2,10 @@
 /*
  * The steps of balance() for TCP connections that were ended by an operator or by :on-unhealthy :reset.
  *
- * An RST needs exact sequence numbers, which the flow record does not store. But any segment carries the numbers of both directions, and
- * the node sends endpoint probes (flow/probe.h) to get one. So a segment of a deleted flow is refused, and output/reject.h turns it into
- * two RSTs: one goes back to the sender, and the other enters balance() again and is forwarded.
+ * An RST needs exact sequence numbers, which the flow record does not store. But any segment contains the sequence
+ * numbers of both directions, and the node sends endpoint probes (flow/probe.h) to provoke one. So a segment of a
+ * deleted flow is refused, and output/reject.h turns it into two RSTs: one goes back to the sender, and the other
+ * enters balance() again and is forwarded to the other endpoint.
  */
 #ifndef WEIR_DELETED_H
 #define WEIR_DELETED_H
@@ -13,12 +14,16 @@
 #include "mode/mode.h"
 #include "output/next_hop.h"
 
-/* Long enough for the answers to all endpoint probes. Later packets of the target may belong to a direct connection that is not known here. */
+/*
+ * How long a target's packets are matched to a deleted flow. This covers the answers to all endpoint probes. Later
+ * packets may belong to an untracked connection that the client has opened directly to the target.
+ */
 #define DELETED_REPLY_SECONDS 20
 
 /*
- * Whether a packet with the reply key of a deleted flow passes unchanged. The egress hook cannot answer it, and on a node that is only the server, the
- * packet may belong to the port's next connection, whose handshake a peer carries.
+ * Whether a reply that matches a deleted flow must pass unchanged instead of being reset. That includes most replies at
+ * egress, because the egress hook cannot answer packets. Also, if this node only hosts the server, the reply may belong
+ * to a new connection from the same port that a peer has forwarded.
  */
 static __always_inline bool is_unrelated_reply(hook_context *context, struct packet *packet, const struct flow *flow,
 					       const struct settings *settings)
@@ -31,8 +36,8 @@ static __always_inline bool is_unrelated_reply(hook_context *context, struct pac
 }
 
 /*
- * Whether the packet belongs to a deleted flow. If so, the record is copied to scratch->entry; otherwise the key stays
- * there.
+ * Whether the packet belongs to a deleted flow. If so, the flow's record is copied to scratch->entry. Otherwise
+ * scratch->entry keeps the lookup key.
  */
 __noinline bool find_deleted(hook_context *context, struct scratch *scratch)
 {
@@ -56,7 +61,10 @@ __noinline bool find_deleted(hook_context *context, struct scratch *scratch)
 	return record_copy(entry, entry->direction, REPLACED, false);
 }
 
-/* Whether a deleted flow's source port now belongs to another connection, which the first client's RSTs must not reach. */
+/*
+ * Whether a deleted flow's source port has been given to another connection. The deleted flow's RSTs must then be
+ * dropped, or they could reset that connection.
+ */
 __noinline bool is_source_port_reused(struct flow *flow)
 {
 	struct port_key key;
@@ -77,7 +85,7 @@ __noinline enum step track_deleted(hook_context *context, struct scratch *scratc
 	mode_rewrite_entry(scratch, scratch->entry.direction);
 	if (hook_is_egress(&scratch->packet))
 		return STEP_TRANSLATE;
-	/* The target's cached hop is not used, because its index may belong to another target by now. */
+	/* Do not use the target's cached hop, because the flow's target index may have been reused for another target. */
 	hop_lookup(context, scratch);
 	hop_leave_room(&scratch->rewrite);
 	return must_defer_to_tc(&scratch->packet, &scratch->rewrite.hop) ? STEP_DEFER : STEP_TRANSLATE;

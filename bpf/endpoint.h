@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * A node may be the server or the client of a connection that a peer carries. It has a shadow of that connection, and the packets
- * of its own socket match the shadow. Such packets are no sign of a failover, and must not make the node take the connection over.
+ * Handles nodes that are themselves the server or the client of a connection that a peer forwards. Such a node has a
+ * shadow of the connection, and the packets of its own socket match that shadow. These packets do not indicate a
+ * failover, so they must not make the node take the connection over.
  *
- * After the VIP has moved, a NAT flow may have its server on one node and its VIP on the other. Then the node with the VIP translates
- * the requests, and the server's node the replies.
+ * After the VIP has moved, a NAT flow may have its server on one node and its VIP on the other. Then the node with
+ * the VIP translates the requests, and the server's node translates the replies.
  *
- * Whether the VIP is here is read from the kernel's routing table, because the VIP can move while the node's process is dead.
+ * The kernel's routing table is asked whether this host has the VIP, because the VIP can move while the node's
+ * process is not running.
  */
 #ifndef WEIR_ENDPOINT_H
 #define WEIR_ENDPOINT_H
@@ -21,9 +23,9 @@ __noinline bool is_from_own_address(struct packet *packet)
 }
 
 /*
- * Whether a reply at egress comes from this host and goes to a source address of full NAT. Its rewrite must be in the
- * scratch memory. Such a reply is translated on arrival: at the peer that has this address, or at the loopback
- * interface.
+ * Whether a reply at egress comes from a server on this host and is addressed to a full-NAT source address.
+ * scratch->rewrite must be filled in. Such a reply is not translated at egress but on arrival: by the peer that has the
+ * source address, or at the loopback interface.
  */
 static __always_inline bool is_own_full_nat_reply(struct scratch *scratch)
 {
@@ -58,9 +60,10 @@ __noinline bool has_full_nat_listener(struct flow_entry *entry)
 }
 
 /*
- * Whether a reply, whose flow and rewrite are in the scratch memory, must leave this host untranslated. The servers of a NAT listener
- * have the node with the VIP as their gateway. A NAT flow of a full-NAT listener began while its server's host had the VIP, and its
- * replies pass no other node.
+ * Whether a reply must leave this host untranslated, because the node with the VIP will translate it. The reply's flow
+ * and rewrite must be in the scratch memory. This applies to a shadow of a NAT listener, whose servers use the node
+ * with the VIP as their gateway. It does not apply to a plain NAT flow of a full-NAT listener: that flow began while
+ * this host had the VIP, and its replies pass through no other node.
  */
 static __always_inline bool is_translated_elsewhere(hook_context *context, struct scratch *scratch)
 {
@@ -73,9 +76,10 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
 }
 
 /*
- * Whether a request of direct server return is for this host's own server, and must not be balanced. There are two cases.
- * Another server of the VIP has sent the frame: a host that has the VIP sends packets to it only as a balancer. Or a local client uses
- * the VIP as its source address, so that the reply of any other server could not reach that client.
+ * Whether a direct server return request is for this host's own server, and must not be balanced. That is so in two
+ * cases. First, the frame comes from the MAC of another server of the VIP: that host has the VIP itself, so it sends
+ * such packets out only when it has balanced them. Second, a local client uses the VIP as its source address, so a
+ * reply from any other server could not reach that client.
  */
 __noinline bool is_for_own_server(hook_context *context, struct packet *packet)
 {

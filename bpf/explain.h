@@ -39,7 +39,10 @@ static __always_inline void packet_from_question(struct packet *packet, const st
 	__builtin_memcpy(packet->key.destination, question->ends.vip, sizeof(packet->key.destination));
 }
 
-/* Copies the listener, with the group of the server name's route in place of its own. */
+/*
+ * Copies the packet's listener to scratch->service. If the server name matches an SNI route, the copy gets that route's
+ * group of targets. Returns false if there is no listener.
+ */
 __noinline bool explain_listener(struct scratch *scratch)
 {
 	const struct service *service = scratch ? listener_find(&scratch->packet) : NULL;
@@ -109,7 +112,7 @@ __noinline enum reason explain_limits(struct scratch *scratch)
 	return REASON_NONE;
 }
 
-/* Returns the obstacle on the way to the target of scratch->entry. */
+/* Looks up the next hop to the target of scratch->entry, and returns the obstacle (output/obstacle.h), if any. */
 __noinline enum reason explain_hop(hook_context *context, struct scratch *scratch)
 {
 	struct question *question = question_find();
@@ -134,8 +137,8 @@ __noinline bool assign_unless_in_conflict(struct scratch *scratch, __u32 index)
 }
 
 /*
- * Predicts reselect_target() for the client's second packet, if another listener already uses the client's port at the
- * target.
+ * Predicts which target reselect_target() would choose on the client's second packet, if the first choice already has a
+ * connection from the same client port through another listener.
  */
 __noinline enum reason explain_conflict(struct scratch *scratch)
 {
@@ -183,7 +186,7 @@ __noinline bool explain_is_over(struct scratch *scratch)
 	return !is_open(flow, flow_word(flow)) || is_closed_unseen(flow, flow_word(flow));
 }
 
-/* Whether track_syn() would reuse that record for the next connection. */
+/* Whether track_syn() would reuse the record in scratch->entry for the client's next connection. */
 __noinline bool explain_is_reused(struct scratch *scratch)
 {
 	struct service *service = scratch ? listener_find(&scratch->packet) : NULL;

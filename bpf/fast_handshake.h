@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Fast path for TCP handshakes, at XDP. It takes the SYN, the SYN-ACK and the ACK if the client's address and port have no other
- * record, and neither a rate limit nor :hash-seed is set. It does what the steps of balance() would do, but without their calls and
- * with one lock for each packet. A function that returns SLOW_PATH has changed nothing that balance() could notice.
+ * Fast path for TCP handshakes, at XDP. It handles the SYN, the SYN-ACK and the ACK if the client's address and port
+ * have no other record, and neither a rate limit nor :hash-seed is set. The result is the same as that of balance(),
+ * but without the function calls and with only one lock per packet. A function that returns SLOW_PATH has changed
+ * nothing that balance() could notice.
  */
 #ifndef WEIR_FAST_HANDSHAKE_H
 #define WEIR_FAST_HANDSHAKE_H
@@ -10,7 +11,10 @@
 #include "fast_path.h"
 #include "open_flow.h"
 
-/* Parses the packet again, because try_fast_path() keeps nothing. False if this path cannot take it. */
+/*
+ * Parses the packet again, because try_fast_path() does not keep its result. Returns false if the packet needs the slow
+ * path.
+ */
 static __always_inline bool parse_handshake(hook_context *context, struct packet *packet, enum direction direction,
 					    const struct settings *settings)
 {
@@ -18,7 +22,10 @@ static __always_inline bool parse_handshake(hook_context *context, struct packet
 	if (settings->flags & (SETTINGS_LIMIT_SOURCES | SETTINGS_LIMIT_TARGETS | SETTINGS_KEYED) ||
 	    is_special_in(settings, packet->interface) || !parse_plain(context, packet))
 		return false;
-	/* A request from a target's port may also be a reply. Only a lookup in both directions can tell. */
+	/*
+	 * A request whose source port is a target's port could also be a reply. Leave it to balance(), which looks up both
+	 * directions.
+	 */
 	return direction == DIRECTION_REPLY || !from_target_port(&packet->key);
 }
 
@@ -36,7 +43,7 @@ static __always_inline struct flow_bucket *prefetch_home_bucket(struct flow_entr
 	return bucket;
 }
 
-/* Returns a target's counters, or NULL if its cached hop cannot take the packet. */
+/* Returns a target's counters, or NULL if its cached next hop is stale or XDP cannot send the packet there. */
 static __always_inline struct target_counters *reachable_target(const struct packet *packet, __u32 index,
 								const struct settings *settings)
 {
@@ -110,7 +117,10 @@ struct unlocked_read {
 	__u32 inserts;
 };
 
-/* Copies the packet's record to the entry, if it is in this state and the only one of the client's port. */
+/*
+ * Copies the packet's record to the entry, if the record is in the given state and is the only one for the client's
+ * address and port.
+ */
 static __always_inline bool read_sole_record(struct unlocked_read *read, struct flow_entry *entry,
 					     const struct packet *packet, enum direction direction,
 					     enum flow_state state, const struct settings *settings)
@@ -168,7 +178,10 @@ __noinline int forward_syn_ack(hook_context *context, struct flow_entry *entry)
 		return SLOW_PATH;
 	entry->flow.acknowledgment = bpf_ntohl(tcp->seq) + 1;
 	counters = counters_of(entry->flow.target);
-	/* Reverse path check: it must arrive by the interface of the target's cached hop. balance() decides all other cases. */
+	/*
+	 * Reverse path check: the SYN-ACK must arrive on the interface of the target's cached hop. balance() decides all other
+	 * cases.
+	 */
 	if (!counters || !hop_is_current(&counters->hop, settings) || counters->hop.interface != packet.interface)
 		return SLOW_PATH;
 	mode_rewrite(&rewrite, &entry->flow, &entry->addresses, packet.family, DIRECTION_REPLY, MODE_NAT);
@@ -206,7 +219,8 @@ __noinline int forward_ack(hook_context *context, struct flow_entry *entry)
 	counters->handshakes++;
 	account_confirmed(entry, false, handshake_us, settings);
 	if (settings->flags & SETTINGS_TOTALS) {
-		totals_flush(entry->id, DIRECTION_FORWARD, 0); /* reserves the memory, see confirm_by_packet() */
+		totals_flush(entry->id, DIRECTION_FORWARD,
+			     0); /* reserves memory for the totals; see confirm_by_packet() */
 		totals_count(entry->id, &read.bucket->flows[way_of(entry->id)], DIRECTION_FORWARD, packet.bytes);
 	}
 	return send_request(context, &packet, entry, counters);

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Fast path for established flows, at XDP. It takes packets that change nothing but their flow's time and counters, and whose next hop
- * is cached. It does what balance() would do, but in registers: each function here is inlined for one family and one direction.
- * Packets that may belong to a handshake are left to fast_handshake.h.
+ * Fast path for established flows, at XDP. It handles packets that change only their flow's timestamp and counters, and
+ * whose next hop is cached. The result is the same as that of balance(), but the state stays in registers, because each
+ * function here is inlined for one address family and one direction. Packets that may belong to a handshake are left to
+ * fast_handshake.h.
  */
 #ifndef WEIR_FAST_PATH_H
 #define WEIR_FAST_PATH_H
@@ -45,13 +46,13 @@ static __always_inline bool find_established(struct established *found, const st
 	found->flow = flow_find_established(&entry.home, &key, direction, packet->family, &found->id);
 	if (!found->flow || packet->family == FAMILY_V4)
 		return found->flow;
-	addresses = (const void *)(found->flow + 1); /* the first cache line holds only their XOR */
+	addresses = (const void *)(found->flow + 1); /* the flow has only the XOR of each address's words */
 	return same_address(addresses->client, entry.addresses.client) &&
 	       (forward ? same_address(addresses->vip, entry.addresses.vip) :
 			  same_address(addresses->target, entry.addresses.target));
 }
 
-/* Like find_established(), for a reply to a source address. Uses the index of source ports. */
+/* Like find_established(), for a reply to a full-NAT source address. Finds the flow in the index of source ports. */
 static __always_inline bool find_established_by_port(struct established *found, const struct packet *packet,
 						     const struct settings *settings)
 {
@@ -76,8 +77,8 @@ static __always_inline bool find_established_by_port(struct established *found, 
 }
 
 /*
- * Whether the checksum is only that of the pseudo header, because the sender left the rest to the NIC (CHECKSUM_PARTIAL). One
- * complete checksum in 65,536 looks the same, and is left to TC needlessly.
+ * Whether the checksum covers only the pseudo header, because the sender left the rest to the NIC (CHECKSUM_PARTIAL).
+ * One in 65,536 complete checksums has that value by chance, and its packet is needlessly left to TC.
  */
 static __always_inline bool has_partial_checksum(hook_context *context, const struct packet *packet)
 {
@@ -86,7 +87,10 @@ static __always_inline bool has_partial_checksum(hook_context *context, const st
 	return check && *check == checksum_pseudo(&packet->key, packet->bytes - (packet->transport - packet->network));
 }
 
-/* The cached next hop of a flow's packet, which may be a copy in to_client. NULL if something must be looked up first. */
+/*
+ * Returns the cached next hop for a flow's packet, or NULL if the slow path must first look up the hop or check the
+ * target. A reply's hop is copied to to_client.
+ */
 static __always_inline const struct hop *cached_hop(union hop_words *to_client, const struct established *found,
 						    const struct target_counters *counters, enum direction direction,
 						    const struct settings *settings, __u32 now)
@@ -100,7 +104,10 @@ static __always_inline const struct hop *cached_hop(union hop_words *to_client, 
 	return target_hop_is_fresh(counters, settings, now) ? &counters->hop : NULL;
 }
 
-/* Counts a packet for its target and returns its verdict, unless its rewrite has failed. */
+/*
+ * Counts a packet for its target, sends it and returns the verdict. Drops the packet if its rewrite has failed
+ * (is_ready is false).
+ */
 static __always_inline int count_and_send(bool is_ready, const struct packet *packet, const struct flow *flow,
 					  enum direction direction, const struct hop *hop,
 					  struct target_counters *counters)
@@ -122,7 +129,7 @@ static __always_inline int translate_and_send(hook_context *context, const struc
 			      rewrite->direction, hop, counters);
 }
 
-/* Which packet of a handshake this may be, given that it has SYN, FIN or RST, or no established flow. */
+/* Selects the handshake function for a packet that has SYN, FIN or RST set, or that has no established flow. */
 static __always_inline enum fast_result classify_handshake(const struct packet *packet, enum direction direction)
 {
 	const bool forward = direction == DIRECTION_FORWARD;

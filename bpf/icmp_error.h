@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Translates ICMP errors about flows, so that path MTU discovery and "unreachable" messages work. An error quotes a packet that was
- * translated here. Reversed, that quote is the key of a packet in the other direction, and the error is rewritten like that packet.
- * It changes nothing about its flow. With direct server return, the error goes to the target as it is.
+ * Translates ICMP errors about flows, so that path MTU discovery and "unreachable" messages work. An error quotes a
+ * packet that was translated here. Swapping the quote's source and destination gives the flow's key for the opposite
+ * direction, and the error is rewritten like a packet in that direction. An error never changes its flow's state. With
+ * direct server return, the error is forwarded to the target unchanged.
  */
 #ifndef WEIR_ICMP_ERROR_H
 #define WEIR_ICMP_ERROR_H
@@ -35,7 +36,10 @@ static __always_inline bool is_too_big(const struct icmp_header *icmp, __u8 fami
 		       icmp->type == ICMPV6_PACKET_TOO_BIG;
 }
 
-/* Whether the quoted packet may be a tunnel's. The host's own datagrams have a checksum. */
+/*
+ * Whether the quoted packet may be one of Weir's tunnel packets: IP in IP, or UDP without a checksum. The host's other
+ * datagrams always have a checksum.
+ */
 static __always_inline bool quotes_tunnel(hook_context *context, const struct quote *quote)
 {
 	const struct udphdr *udp = packet_at(context, quoted_transport(quote), sizeof(*udp));
@@ -45,9 +49,9 @@ static __always_inline bool quotes_tunnel(hook_context *context, const struct qu
 }
 
 /*
- * Lets the kernel learn the path MTU of a tunnel. It ignores "too big" for a protocol without a socket or device, but
- * accepts it for an echo reply, so the quote is rewritten into one. obstacle_without_stack() then reports the MTU to
- * clients.
+ * Makes the kernel learn the path MTU of a tunnel. The kernel ignores "too big" errors for a protocol that has no
+ * socket or device, but accepts them for echo replies. So the quoted packet is rewritten to look like an echo reply.
+ * obstacle_without_stack() then reports the MTU to clients.
  */
 __noinline int learn_tunnel_mtu(hook_context *context, struct packet *packet, struct quote *quote)
 {
@@ -74,8 +78,8 @@ __noinline int learn_tunnel_mtu(hook_context *context, struct packet *packet, st
 }
 
 /*
- * Fills scratch->rewrite for a connection without a record, whose packets may pass another node. The same hash selects
- * its target.
+ * Fills scratch->rewrite for an error about a connection that has no record here, for example because another node
+ * forwards it. All nodes use the same hash, so it selects the same target.
  */
 __noinline bool quote_select_target(hook_context *context, struct scratch *scratch)
 {
@@ -111,7 +115,10 @@ static __always_inline bool refuses_opening(hook_context *context, const struct 
 		       icmp->type == ICMPV6_DESTINATION_UNREACHABLE;
 }
 
-/* "No route" and "host unreachable" come from this host or a router, so the target has refused nothing. */
+/*
+ * Reports a connection that has failed with an ICMP error. "No route" and "host unreachable" come from this host or a
+ * router, so they do not count as a refusal by the target.
+ */
 static __always_inline void report_unreachable(hook_context *context, struct scratch *scratch)
 {
 	const struct icmp_header *icmp = packet_at(context, scratch->packet.transport, sizeof(*icmp));
@@ -125,7 +132,10 @@ static __always_inline void report_unreachable(hook_context *context, struct scr
 				   REASON_NONE);
 }
 
-/* Whether the error reports an MTU below SHARED_MTU_MIN to a target in full NAT. IPv4 has the MTU in the low 16 bits (RFC 1191 section 4). */
+/*
+ * Whether the error would report an MTU below SHARED_MTU_MIN to a full-NAT target. In IPv4, the MTU is in the low 16
+ * bits of icmp->rest (RFC 1191 section 4).
+ */
 static __always_inline bool reports_harmful_mtu(hook_context *context, const struct scratch *scratch)
 {
 	const struct icmp_header *icmp = packet_at(context, scratch->packet.transport, sizeof(*icmp));

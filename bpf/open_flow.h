@@ -10,8 +10,8 @@
 #include "unconfirmed.h"
 
 #define OTHER_SLOTS \
-	128 /* slots to try: enough for a target with 10 % of the table, and in 7 of 10 cases for one with 1 % */
-#define OTHER_MEMBERS 16 /* more than the ports that one host has as targets of one group */
+	128 /* Maglev slots to try; finds a target with 10 % of the table, and one with 1 % in 7 of 10 cases */
+#define OTHER_MEMBERS 16 /* group members to try; more than one host has as targets in a group */
 
 #define NO_TARGET -1
 
@@ -21,8 +21,8 @@ static __always_inline const struct target *target_at(__u32 index)
 }
 
 /*
- * Returns the nth alternative to the chosen target: first the targets of the next slots, then the group's members. -1
- * after the last.
+ * Returns the index of the nth alternative to the chosen target, or -1 after the last. The targets of the following
+ * Maglev slots come first, then the group's members in order.
  */
 __noinline int nth_other_target(struct choice *choice, __u32 n)
 {
@@ -41,8 +41,8 @@ __noinline bool target_can_answer(struct scratch *scratch, __u32 index)
 }
 
 /*
- * Selects another target if the hash selects the client itself. It takes the next target in the Maglev table, so all
- * nodes agree. If the client has nearly all slots, the group's members are tried in order.
+ * Selects another target when the hash has selected the client's own host. It takes the next target in the Maglev
+ * table, so that all nodes agree. If the client's host fills nearly all slots, the group's members are tried in order.
  */
 __noinline int select_other_than_client(struct scratch *scratch)
 {
@@ -83,7 +83,10 @@ static __always_inline enum reason assign_target(struct scratch *scratch, const 
 	return REASON_NONE;
 }
 
-/* Initializes an entry, whose target is assigned, as a new flow of this listener with this packet as its first. */
+/*
+ * Initializes an entry as a new flow of this listener, from the flow's first packet. The entry's target must be
+ * assigned already.
+ */
 static __always_inline void entry_begin(hook_context *context, const struct packet *packet, struct flow_entry *entry,
 					const struct service *service, const struct settings *settings)
 {
@@ -120,8 +123,9 @@ static __always_inline void note_repeated_syn(struct flow_entry *entry)
 }
 
 /*
- * Whether the single-use flow in scratch->entry already exists as a half-open flow. If so, that flow is copied to the
- * entry. A half-open flow of an earlier connection is removed.
+ * Whether the new flow in scratch->entry (see mode_is_single_use()) already exists as a half-open flow, because this
+ * packet is a retransmission. If so, the existing flow is copied to the entry. A half-open flow of an earlier
+ * connection is removed.
  */
 __noinline bool find_repeated_open(struct scratch *scratch)
 {
@@ -158,8 +162,9 @@ static __always_inline enum insert_result half_open_insert(struct flow_entry *en
 }
 
 /*
- * Assigns the entry to a target, and returns whether that target's replies could not reach this flow: it cannot answer the client, or
- * it serves the client's port for another VIP.
+ * Assigns the entry to a target, and returns whether that target's replies could not reach this flow. That happens if
+ * the target cannot answer the client, or already has a connection from the client's address and port through another
+ * VIP.
  */
 static __always_inline bool assignment_conflicts(struct scratch *scratch, __u32 index)
 {
@@ -177,7 +182,10 @@ static __always_inline bool assignment_conflicts(struct scratch *scratch, __u32 
 	return other && !(other->vip == entry->flow.vip && other->vip_port == entry->flow.vip_port);
 }
 
-/* Only a SYN or a datagram can go to another target. A connection that exists cannot move. */
+/*
+ * Whether the flow may be given another target. Only a SYN or a datagram can be sent elsewhere, not a packet of an open
+ * TCP connection.
+ */
 static __always_inline bool may_move(const struct packet *packet, const struct flow *flow)
 {
 	return !(packet->flags & PACKET_LATER_FRAGMENT) && !is_in(PICKED_UP, flow->state) &&
@@ -185,9 +193,10 @@ static __always_inline bool may_move(const struct packet *packet, const struct f
 }
 
 /*
- * Handles a repeated SYN or a further datagram of a half-open flow. chosen is the target that a new flow would get. The flow keeps its target,
- * unless that takes no more connections, serves the client's port for another VIP, or has a direct connection with that port. The
- * direct connection may have ended by now, so without another target the same one is tried again.
+ * Handles a retransmitted SYN or a further datagram of a half-open flow. chosen is the target that a new flow would
+ * get. The flow keeps its current target unless that target accepts no more connections, or already has a connection
+ * from the client's port, either through another VIP or directly. A direct connection may have ended by now, so the
+ * same target is tried again if there is no other.
  */
 __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 {
@@ -212,7 +221,9 @@ __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 	return scratch->reason ? STEP_REFUSE : STEP_TRACK_UNCONFIRMED_REQUEST;
 }
 
-/* The limits apply to new connections, not to one that is picked up or is half open already. */
+/*
+ * Applies the limits to a new connection. A connection that was adopted mid-stream or is already half open is exempt.
+ */
 static __always_inline enum reason check_limits(struct flow_entry *entry, const struct settings *settings)
 {
 	if (!(settings->flags & (SETTINGS_LIMIT_SOURCES | SETTINGS_LIMIT_TARGETS)) ||
@@ -221,7 +232,10 @@ static __always_inline enum reason check_limits(struct flow_entry *entry, const 
 	return limit_check_new(entry, mode_proxies_handshake(&entry->flow));
 }
 
-/* Datagrams that have a half-open flow keep its target, even if no new flow could begin now. */
+/*
+ * Refuses a packet that cannot open a new flow. If the packet is not a SYN and already has a half-open flow, it is
+ * forwarded to that flow's target instead.
+ */
 static __always_inline enum step refuse_opening(struct scratch *scratch, enum reason reason)
 {
 	if (!is_syn(&scratch->packet) &&
@@ -231,8 +245,9 @@ static __always_inline enum step refuse_opening(struct scratch *scratch, enum re
 }
 
 /*
- * Opens the flow whose key is in scratch->entry. Whether a confirmed flow to another VIP would take its replies is checked only when the
- * first packet is repeated or the flow is confirmed, which saves each SYN of a flood a lookup.
+ * Opens the flow whose key is in scratch->entry. A confirmed flow to another VIP could have the same reply key and
+ * would then receive this flow's replies. That conflict is checked only when the first packet is retransmitted or the
+ * flow is confirmed, which saves one lookup per SYN during a flood.
  */
 __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 {
@@ -287,7 +302,10 @@ __noinline bool try_other_target(struct scratch *scratch, __u32 index, __u32 ski
 	       !limit_refuses_reselect(&scratch->entry);
 }
 
-/* Assigns scratch->entry to the first other target, from its own slot on, that was not tried and has no other flow of the client's port. */
+/*
+ * Assigns scratch->entry to another target: the first one, searching from the flow's Maglev slot, that has not been
+ * tried and has no other flow from the client's port. Returns false if there is none.
+ */
 static __always_inline bool assign_other_target(struct scratch *scratch)
 {
 	int present, previous;
@@ -318,7 +336,7 @@ static __always_inline void end_retries(struct flow_entry *entry)
 	record_write(entry, HALF_OPEN);
 }
 
-/* Counts a flow that leaves its target because of a refusal or silence. */
+/* Counts a flow that is moved to another target because its target refused the SYN or did not answer. */
 static __always_inline void count_retry(__u32 target, bool was_silent)
 {
 	struct target_counters *counters = was_silent ? counters_of(target) : NULL;
@@ -389,7 +407,10 @@ __noinline enum step take_port(hook_context *context, struct scratch *scratch)
 								  refuse(scratch, REASON_NO_ROOM);
 }
 
-/* Reports a first packet that one of the steps above has refused. Its retransmissions have the same sequence number. */
+/*
+ * Reports a SYN or datagram that was refused a new flow. The report includes the sequence number, so that
+ * retransmissions can be recognized.
+ */
 __noinline int report_refused_opening(hook_context *context, struct scratch *scratch)
 {
 	const struct tcphdr *tcp;

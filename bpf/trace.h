@@ -50,7 +50,9 @@ static __always_inline __u32 frame_copy(hook_context *context, __u8 *copy)
 	return length;
 }
 
-/* Describes the flow of the key in scratch->entry, if it has one. */
+/*
+ * Fills in the trace's endpoints from the flow whose key is in scratch->entry. Returns false if there is no such flow.
+ */
 __noinline bool trace_find_flow(struct scratch *scratch, enum direction direction)
 {
 	struct tracing *tracing = tracing_find();
@@ -64,7 +66,7 @@ __noinline bool trace_find_flow(struct scratch *scratch, enum direction directio
 	return true;
 }
 
-/* Describes the client and the listener of a request without a flow. */
+/* Fills in the trace's client and listener for a request that has no flow. Returns false if there is no listener. */
 __noinline bool trace_find_listener(struct scratch *scratch)
 {
 	const struct service *service = scratch ? listener_find(&scratch->packet) : NULL;
@@ -77,7 +79,10 @@ __noinline bool trace_find_listener(struct scratch *scratch)
 	return true;
 }
 
-/* Describes the connection of the parsed packet. False if it belongs to none of ours. Requests were traced before they reach egress. */
+/*
+ * Fills in the trace's endpoints for the parsed packet. Returns false if the packet belongs to no flow or listener. At
+ * egress only replies match, because requests were already traced at ingress.
+ */
 static __always_inline bool trace_identify(struct scratch *scratch, bool egress)
 {
 	struct packet *packet = &scratch->packet;
@@ -114,8 +119,8 @@ __noinline bool trace_matches(bool is_handled)
 }
 
 /*
- * Whether a reason's counter has changed since the last call. Reasons are sampled this way so that untraced packets pay
- * nothing.
+ * Whether a reason's counter has changed since the last call. The trace finds a packet's reason by comparing counters,
+ * so that untraced packets need no extra code to record it.
  */
 __noinline bool trace_sample_reason(__u32 reason)
 {
@@ -129,7 +134,7 @@ __noinline bool trace_sample_reason(__u32 reason)
 	if (*before == (__u32)*counter)
 		return false;
 	*before = *counter;
-	if (!is_drop(tracing->trace.reason)) /* A packet can have several reasons, and that of a drop matters most. */
+	if (!is_drop(tracing->trace.reason)) /* Of several reasons, keep the one that dropped the packet. */
 		tracing->trace.reason = reason;
 	return true;
 }
@@ -142,7 +147,7 @@ __noinline int trace_sample_reasons(void)
 	return 0;
 }
 
-/* Gives an ICMP error the key of the connection that it is about. XDP leaves all of them to TC. */
+/* Gives an ICMP error the key of the connection that it quotes. Always false at XDP, which leaves ICMP errors to TC. */
 __noinline bool trace_unquote(hook_context *context, struct scratch *scratch)
 {
 #ifdef HOOK_XDP
@@ -191,7 +196,7 @@ __noinline bool trace_begin(hook_context *context, struct scratch *scratch, enum
 		return false;
 	tracing->trace.length_in = 0;
 	if (!budget_has_room(BUDGET_TRACE, TRACES_A_SECOND,
-			     settings)) /* Over the limit: it is only counted, not copied. */
+			     settings)) /* Over the rate limit: count the packet, but do not copy it. */
 		return tracing->is_active = true;
 	trace_sample_reasons();
 	tracing->trace.reason = REASON_NONE;

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The steps of balance() for packets of half-open flows and of shadows: find the flow, track its handshake, and confirm it. The flow
- * is in scratch->entry.
+ * The steps of balance() for packets of half-open flows and of shadows: find the flow, track its handshake, and confirm
+ * it. The flow is in scratch->entry.
  *
- * A shadow is promoted by its first packet here, so nobody has to declare the peer dead first. A SYN never uses a shadow, and neither
- * does a packet of a connection that the client has opened here since. So a forged SYN has no effect on a peer's flow.
+ * A shadow becomes a local flow when its first packet arrives at this node, so failover need not wait until the peer
+ * is declared dead. A SYN never matches a shadow, and neither do the later packets of a connection that such a SYN has
+ * opened here. So a forged SYN has no effect on a peer's flow.
  */
 #ifndef WEIR_UNCONFIRMED_H
 #define WEIR_UNCONFIRMED_H
@@ -30,7 +31,10 @@ static __always_inline struct flow_entry *packet_key(struct scratch *scratch, en
 	return entry;
 }
 
-/* Whether a target's packet is no answer to the flow's SYN, but belongs to a direct connection. The next SYN then goes elsewhere. */
+/*
+ * Whether a target's packet does not answer the flow's SYN, but belongs to a connection that the client has opened
+ * directly to the target. If so, the flow is marked so that the next SYN goes to another target.
+ */
 static __always_inline bool collides_with_direct(hook_context *context, struct packet *packet, struct flow_entry *entry)
 {
 	if (entry->flow.state != FLOW_SYN_SENT || packet->flags & PACKET_LATER_FRAGMENT ||
@@ -43,15 +47,18 @@ static __always_inline bool collides_with_direct(hook_context *context, struct p
 	return true;
 }
 
-/* Whether another CPU has confirmed the entry's flow between the two lookups of this packet, so that both have missed it. */
+/*
+ * Whether another CPU has confirmed the entry's flow after this packet's lookup of confirmed flows, but before its
+ * lookup of half-open flows. Both lookups have then missed the flow.
+ */
 static __always_inline bool was_just_confirmed(struct flow_entry *entry)
 {
 	return flow_find(entry, entry->direction, CONFIRMED) >= 0;
 }
 
 /*
- * Whether a reply's flow may not have been migrated from an earlier data path yet. The kernel would answer the reply
- * with an RST.
+ * Whether a reply may belong to a flow that an upgrade has not yet copied from the previous data path. Such a reply
+ * must not reach the kernel, which would answer it with an RST.
  */
 static __always_inline bool may_await_upgrade(const struct packet *packet, const struct settings *settings)
 {
@@ -88,8 +95,8 @@ __noinline enum step find_unconfirmed_reply(hook_context *context, struct scratc
 }
 
 /*
- * Whether a request belongs to this half-open flow, although an earlier flow has the same key. A connection that was picked up does not
- * count: its target is only the guess of the hash.
+ * Whether a request belongs to this half-open flow rather than to an earlier flow with the same key. A flow that was
+ * adopted mid-stream never wins, because its target is only a guess based on the hash.
  */
 static __always_inline bool belongs_to_half_open_flow(hook_context *context, const struct packet *packet,
 						      const struct flow *flow)
@@ -116,7 +123,7 @@ __noinline enum step find_shadow_of_request(hook_context *context, struct scratc
 	    (record_peek(&scratch->entry, DIRECTION_FORWARD, HALF_OPEN) &&
 	     belongs_to_half_open_flow(context, packet, &scratch->entry.flow)))
 		return STEP_OPEN_FLOW;
-	if (!shadow_resolve_target(shadow)) /* no other target knows a TCP connection, but any may answer a datagram */
+	if (!shadow_resolve_target(shadow)) /* unknown target: TCP cannot continue, but UDP can use another */
 		return is_udp(packet) ? STEP_OPEN_FLOW : refuse(scratch, REASON_NO_TARGET);
 	if (is_udp(packet) && !may_serve(packet, shadow->flow.target, SERVES_DATAGRAMS))
 		return STEP_OPEN_FLOW;
@@ -124,7 +131,7 @@ __noinline enum step find_shadow_of_request(hook_context *context, struct scratc
 	return STEP_TRACK_UNCONFIRMED_REQUEST;
 }
 
-/* Decides whether a listener takes a TCP connection that began elsewhere, for example on a node that has died. */
+/* Decides whether a listener adopts a TCP connection mid-stream, for example one that began on a node that has died. */
 static __always_inline enum step pick_up(hook_context *context, struct scratch *scratch, const struct service *service)
 {
 	if (was_just_confirmed(&scratch->entry))
@@ -136,7 +143,10 @@ static __always_inline enum step pick_up(hook_context *context, struct scratch *
 	return mode_proxies_listener(service) ? refuse(scratch, REASON_CONNECTION_UNKNOWN) : STEP_OPEN_FLOW;
 }
 
-/* Finds the listener of a request, and its shadow or its half-open flow. SYNs and datagrams skip that lookup: the insert finds their flow. */
+/*
+ * Finds a request's listener, and its shadow or half-open flow. SYNs and datagrams skip the lookup of half-open flows,
+ * because inserting their new flow finds an existing one anyway.
+ */
 __noinline enum step find_unconfirmed_request(hook_context *context, struct scratch *scratch)
 {
 	const struct service *service;
@@ -160,7 +170,7 @@ __noinline enum step find_unconfirmed_request(hook_context *context, struct scra
 			return step;
 		packet_key(scratch, DIRECTION_FORWARD);
 	}
-	/* A listener with an address takes every packet for that address, however it was delivered. */
+	/* Only a listener without a VIP ignores broadcast and multicast packets. */
 	if (service && !(service->flags & SERVICE_HAS_VIP) && is_multicast(context, packet))
 		return refuse(scratch, REASON_NOT_UNICAST);
 	if (mode_hands_over_listener(service))
@@ -218,8 +228,9 @@ __noinline enum step track_unconfirmed_request(hook_context *context, struct scr
 }
 
 /*
- * A connection whose target answers by another interface than that of its route stays half open, but gets the timeout of an
- * established one. Forging this gains nothing, because the flow is evicted like any other.
+ * Marks a flow whose reply has failed the reverse path check. The flow stays half open, but gets the timeout of an
+ * established flow. An attacker gains nothing by forging such a reply, because the flow can still be evicted like any
+ * other half-open flow.
  */
 static __always_inline void note_unproven_reply(const struct packet *packet, struct flow_entry *entry)
 {
@@ -245,10 +256,10 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 	route_to_client(context, scratch, &entry->flow, flow_word(&entry->flow), settings);
 	if (must_defer_to_tc(packet, &scratch->rewrite.hop))
 		return STEP_DEFER;
-	/* With this SYN-ACK, the client could complete a second handshake, which would have no PROXY header. */
+	/* Drop a late SYN-ACK, or the client could use it to open a second connection that has no PROXY header. */
 	if (packet->tcp_flags & TCP_SYN && mode_is_guarded(&entry->flow))
 		return refuse(scratch, REASON_HEADER_PENDING);
-	if (entry->flow.state == FLOW_SHADOWED) /* a SYN-ACK answers a SYN that went through another node */
+	if (entry->flow.state == FLOW_SHADOWED) /* a SYN-ACK does not promote a shadow: a peer forwarded its SYN */
 		return !(packet->tcp_flags & TCP_SYN) && is_from_target(context, packet, entry->flow.target) ?
 			       STEP_CONFIRM :
 			       STEP_TRANSLATE;
@@ -266,7 +277,7 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 	return mode_reply_confirms(context, packet, entry, settings) ? STEP_CONFIRM : STEP_TRANSLATE;
 }
 
-/* Confirms the flow. The packet that confirms it may also begin to close it. */
+/* Confirms the flow. If the confirming packet is a FIN or an RST, it is applied too. */
 static __always_inline enum step confirm_flow(hook_context *context, struct scratch *scratch)
 {
 	struct flow_entry *entry = &scratch->entry;

@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Describes the shared types and maps to the node, which reads this object's BTF and never loads it into the kernel. The BTF of the
- * programs is not enough: clang emits only the types that a map, a variable or a function that is not inlined uses.
+ * Describes the shared types and maps to the node, which reads this object's BTF and never loads it into the kernel.
+ * The BTF of the real programs is incomplete, because clang emits only the types that are used by a map, a variable or
+ * a non-inlined function.
  */
 #include "abi/diagnosis_maps.h"
 #include "abi/hello_maps.h"
 
-/* Every struct and enum of abi/abi.h, under its own name. The hash that names the directory of pins follows this order. */
+/*
+ * One member for every struct and enum of abi/abi.h, named like its type. The name of the pin directory contains a hash
+ * that depends on the order of the members.
+ */
 struct abi {
 	struct flow_key flow_key;
 	struct hop hop;

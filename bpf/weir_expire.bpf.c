@@ -10,15 +10,18 @@
 #include "flow/persistence.h"
 #include "flow/record.h"
 
-#define SLICE 128 /* buckets in one run of the timer, with 30 flows each */
-#define ROUND_NS 5000000000LL /* the time for one walk of the table, unless that is huge */
+#define SLICE 128 /* buckets per timer run; each bucket holds 30 flows */
+#define ROUND_NS 5000000000LL /* duration of one walk of the table; a huge table takes longer */
 #define MIN_PAUSE_NS 2000000LL
 #define MAX_PAUSE_NS 50000000LL
 #define CLOCK_MONOTONIC 1
 
 #define LASTING_SECONDS 10
 
-/* Whether a flow is evicted as early as forged flows. A TCP connection that was active for several seconds is not. */
+/*
+ * Whether a flow may be forged, and is therefore among the first to expire when the table fills up. A TCP connection
+ * that was active for LASTING_SECONDS counts as real.
+ */
 static __always_inline bool may_be_forged(const struct flow *flow, const struct settings *settings)
 {
 	return flow->protocol == IPPROTO_UDP ||
@@ -26,8 +29,9 @@ static __always_inline bool may_be_forged(const struct flow *flow, const struct 
 }
 
 /*
- * Whether silent flows must make room for others, which they do once half of the table is used. Flows that may be forged
- * do not push the others out.
+ * Whether the table is so full that this flow must be removed once it is silent. That begins when half of the table is
+ * used. For a real flow, flows that may be forged do not count towards that half, so that a flood does not displace it
+ * as early.
  */
 static __always_inline bool is_under_pressure(const struct expiry *expiry, const struct flow *flow,
 					      const struct settings *settings)
@@ -38,18 +42,22 @@ static __always_inline bool is_under_pressure(const struct expiry *expiry, const
 					       flows - expiry->datagrams >= half || flows >= settings->high_watermark;
 }
 
-/* Whether a client's RST is trusted, to make room. UDP flows do not count, or forged datagrams and RSTs could end connections. */
+/*
+ * Whether the table is so full that a client's RST is trusted and expires its flow early. UDP flows are not counted, or
+ * an attacker could fill the table with forged datagrams and then end connections with forged RSTs.
+ */
 static __always_inline bool is_above_high_watermark(const struct expiry *expiry, const struct settings *settings)
 {
 	return expiry->flows - expiry->datagrams >= settings->high_watermark;
 }
 
 /*
- * How long the record of an idle flow is kept. Under pressure, that is the configured timeout. Otherwise it is as long as RFC 5382
- * and RFC 4787 ask, because a target may work on its answer for longer than the timeout.
+ * How long the record of an idle flow is kept. When the table is under pressure, this is the configured timeout.
+ * Otherwise it is the longer time that RFC 5382 and RFC 4787 require, because a target may take longer than the timeout
+ * to answer.
  *
- * A client's RST may be forged. So it only shortens the time to the configured timeout, or above the high watermark to the closing
- * timeout.
+ * A client's RST may be forged. So it shortens the time only to the configured timeout, or above the high watermark
+ * to the closing timeout.
  */
 static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, const struct settings *settings,
 					  const struct expiry *expiry)
@@ -60,14 +68,17 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 
 	if (flags_of(word) & FLOW_RESET)
 		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : timeout;
-	if (is_closed_unseen(flow, word)) /* closed flows may use only half of the share for forgeable flows */
+	if (is_closed_unseen(flow, word)) /* closed flows may fill only half of the quota for forgeable flows */
 		return expiry->datagrams >= settings->high_watermark / 3 ? settings->closing_timeout : timeout;
 	return state_of(word) == FLOW_CLOSING || retention < timeout || is_under_pressure(expiry, flow, settings) ?
 		       timeout :
 		       retention;
 }
 
-/* How long a flow may be idle before it is silent. A client's RST shortens this, which does no harm if it was forged. */
+/*
+ * How long a flow may be idle before it becomes silent. A client's RST shortens this time. A forged RST does no harm,
+ * because a silent flow still forwards packets.
+ */
 static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word, const struct settings *settings)
 {
 	__u32 timeout = flow_timeout(flow_proxy(flow), state_of(word), flow->protocol);
@@ -77,8 +88,8 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
 }
 
 /*
- * Whether a half-open flow is a stalled handshake. An unproven reply counts as progress, except with direct server
- * return.
+ * Whether a half-open flow is a stalled handshake. A reply that failed the reverse path check counts as progress.
+ * Direct server return is an exception, because it sets ANSWERED_UNPROVEN on every flow.
  */
 static __always_inline bool has_failed(const struct flow *flow)
 {
@@ -91,7 +102,8 @@ static __always_inline struct flow_entry *expiry_entry(void)
 }
 
 /*
- * Copies the half-open flow with this id if it has failed, because its record is freed before the failure is reported.
+ * If the half-open flow with this ID has failed, copies it to expiry_entry() and returns true. The copy is needed
+ * because the record is freed before the failure is reported.
  */
 __noinline bool load_if_failed(__u32 id)
 {
@@ -136,7 +148,10 @@ static __always_inline void flow_expire(__u32 id, struct flow *flow, __u64 word,
 	count_flows(expiry, forgeable, -1);
 }
 
-/* Applies the timeouts to a record. It is a global function, so the verifier checks it once and not for each way of a bucket. */
+/*
+ * Applies the timeouts to a record. It is a global function, so the verifier checks it once and not for each slot of a
+ * bucket.
+ */
 __noinline int flow_examine(__u32 id)
 {
 	const struct settings *settings = settings_find();
@@ -150,12 +165,15 @@ __noinline int flow_examine(__u32 id)
 		return 0;
 	word = flow_word(flow);
 	protocol = flow->protocol;
-	/* The time is read after the state, see track_close(). It is read only once, so that a record that is refreshed later is kept. */
+	/*
+	 * Read flow->seen after the state, because track_close() writes it before the state. Read it only once, so that
+	 * record_free() notices a later refresh and keeps the record.
+	 */
 	seen = *(const volatile __u32 *)load_after(word, &flow->seen);
 	idle = elapsed(seen, now);
 	if (is_in(HALF_OPEN, state_of(word))) {
 		expiry->counting++;
-		/* With direct server return no flow is proven, so all get the long timeout, except a lone SYN. */
+		/* Direct server return sees no replies, so all its flows get the long timeout, except those with only a SYN. */
 		if (has_timed_out(flow, settings, now) ||
 		    (flow->mode & MODE_DSR && state_of(word) == FLOW_SYN_SENT && idle > settings->syn_timeout))
 			half_open_expire(id, flow, word, seen);
@@ -168,7 +186,8 @@ __noinline int flow_examine(__u32 id)
 		if (idle > retention_of(flow, word, settings, expiry))
 			flow_expire(id, flow, word, expiry);
 		else if (idle <= active_for)
-			flow_change(id, word, ON_ACTIVE, 0); /* a packet arrived just as it became silent */
+			flow_change(id, word, ON_ACTIVE,
+				    0); /* in case a packet arrived just as the flow became silent */
 		else if (state_of(word) == FLOW_ESTABLISHED)
 			flow_change(id, word, ON_IDLE, 0);
 		if (settings->proxy_options && is_open(flow, flow_word(flow)))
@@ -199,7 +218,10 @@ __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 	return may_send && probe_if_due(id, flow, settings);
 }
 
-/* Marks and probes the flows of a bucket. At most one is probed per visit, which spreads the probes of a full table over several rounds. */
+/*
+ * Marks and probes the flows of a bucket. At most one flow is probed per call, which spreads the probes of a full table
+ * over several rounds.
+ */
 __noinline int bucket_probe(__u32 index, bool mark)
 {
 	const struct flow_bucket *bucket = bucket_find(index);
@@ -216,7 +238,10 @@ __noinline int bucket_probe(__u32 index, bool mark)
 	return 0;
 }
 
-/* Examines the flows of a bucket. Free ways are not read, and an active established flow needs only a check of its time. */
+/*
+ * Applies the timeouts to the flows of a bucket. Free slots are skipped, and for an active established flow only the
+ * timestamp is checked.
+ */
 __noinline int bucket_examine(__u32 number)
 {
 	const struct settings *settings = settings_find();
@@ -232,7 +257,9 @@ __noinline int bucket_examine(__u32 number)
 
 		if (bucket->tag[way] <= TAG_V6_ADDRESSES)
 			continue;
-		/* Another CPU may have confirmed the flow a tick after now was read. */
+		/*
+		 * Cap the flow's age. A second is added because another CPU may have set flow->created after the clock was read here.
+		 */
 		if (now + settings->hz - flow->created > MAX_AGE + settings->hz &&
 		    is_in(CONFIRMED | SHADOWED, flow->state))
 			flow->created = now - MAX_AGE;
@@ -278,8 +305,9 @@ static int expire_slice(void *map, __u32 *key, struct expiry *expiry)
 }
 
 /*
- * The node runs this once after each load, to make the timer call this version of the program. Returns 0 or an errno. It can fail
- * because a new timer needs memory without waiting, or because the timer is firing on another CPU.
+ * Starts the expiry timer. The node runs this once after each load, so that the timer calls the new version of the
+ * program. Returns 0 or an errno. It can fail because the timer's memory must be allocated without blocking, or because
+ * the timer is firing on another CPU.
  */
 SEC("tc")
 int weir_expire(struct __sk_buff *context)

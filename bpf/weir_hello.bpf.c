@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * The programs of delayed binding, see sni/bind.h. The programs of weir_tc.bpf.c jump here with the packets of connections that have no
- * target yet. It runs at TC because one packet has to become several, which XDP cannot do. It is an object of its own so that hosts
- * without SNI routes neither verify it nor allocate its tables.
+ * The programs for delayed binding; see sni/bind.h. The programs in weir_tc.bpf.c tail-call weir_hello for packets of
+ * connections that have no target yet. It runs at TC because one packet has to become several, which XDP cannot do.
+ * This is a separate object file, so that hosts without SNI routes neither verify it nor allocate its tables.
  */
 #include "balance.h"
 #include "hook/tc.h"
@@ -35,7 +35,7 @@ static __always_inline const struct route *hook_route(void)
 	return binding && binding->has_route ? &binding->route : NULL;
 }
 
-/* bind() has parsed the packet. */
+/* Nothing to do, because bind() has already parsed the packet. */
 static __always_inline enum step hook_parse(hook_context *context, struct scratch *scratch, bool egress)
 {
 	(void)context;
@@ -44,7 +44,10 @@ static __always_inline enum step hook_parse(hook_context *context, struct scratc
 	return STEP_FIND_CONFIRMED;
 }
 
-/* Whether a flow that was not found may still appear: another CPU is just confirming it, or it is being copied from earlier maps. */
+/*
+ * Whether a flow that was not found may still appear, because another CPU is confirming it or an upgrade is copying it
+ * from the old maps.
+ */
 static __always_inline bool flow_may_appear(struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
@@ -55,7 +58,10 @@ static __always_inline bool flow_may_appear(struct scratch *scratch)
 	return flow_find(&scratch->entry, DIRECTION_FORWARD, CONFIRMED | HALF_OPEN | SHADOWED) >= 0;
 }
 
-/* Rejects a packet that balance() has refused. If it is the SYN that this program has made, the client's connection is reset. */
+/*
+ * Rejects a packet that balance() has refused. If the packet is the SYN that this program generated for the target, the
+ * client's connection is reset.
+ */
 __noinline int bind_reject(hook_context *context, struct scratch *scratch)
 {
 	struct hello_scratch *binding = hello_scratch_find();
@@ -97,7 +103,10 @@ static __always_inline void entry_request_key(struct flow_key *key, const struct
 	key->protocol = packet->key.protocol;
 }
 
-/* Fills both scratch memories with what is known of the packet's connection. BIND_BALANCE: its flow was confirmed meanwhile. */
+/*
+ * Finds out whether the packet comes from a client or a target, and stores its connection's details in scratch and
+ * binding. Returns BIND_BALANCE if the connection is not, or no longer, in delayed binding.
+ */
 __noinline enum bind_step find_sender(struct scratch *scratch, struct hello_scratch *binding)
 {
 	const struct settings *settings = settings_find();
@@ -125,7 +134,10 @@ __noinline enum bind_step find_sender(struct scratch *scratch, struct hello_scra
 	return BIND_MATCH_CLIENT;
 }
 
-/* Parses the packet. If the next step needs the connection's hello, it locks the set and looks the hello up. */
+/*
+ * Parses the packet. If the next step needs the connection's hello, locks that set of the hello table and looks the
+ * hello up.
+ */
 __noinline enum bind_step classify_packet(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {
 	struct packet *packet;
@@ -149,7 +161,7 @@ __noinline enum bind_step classify_packet(hook_context *context, struct scratch 
 	if (step == BIND_MATCH_CLIENT && is_syn(packet)) {
 		if (binding->flags & SERVICE_SNI)
 			return BIND_ANSWER_SYN;
-		record_remove(&scratch->entry, HALF_OPEN); /* a spliced one, from when the listener had SNI routes */
+		record_remove(&scratch->entry, HALF_OPEN); /* left over from when the listener had SNI routes */
 		return BIND_BALANCE;
 	}
 	binding->hash = tuple_hash(&binding->arrival.key, 0);
@@ -214,7 +226,7 @@ static __always_inline int hello_verdict(hook_context *context, struct scratch *
 	case BIND_REDIRECTED:
 		return TC_ACT_REDIRECT;
 	default:
-		return drop(binding->reason); /* also consumed packets: TCX treats TC_ACT_STOLEN as "continue" */
+		return drop(binding->reason); /* TC_ACT_STOLEN is not used: TCX treats it as "continue" */
 	}
 }
 
@@ -224,11 +236,11 @@ int weir_hello(struct __sk_buff *context)
 	struct hello_scratch *binding = hello_scratch_find();
 	struct scratch *scratch = scratch_find();
 
-	/* The program that has jumped here has begun the packet's trace, if it has one. */
+	/* The program that tail-called this one has already begun the packet's trace, if it is traced. */
 	return scratch && binding ? traced(context, scratch, hello_verdict(context, scratch, binding)) : TC_ACT_SHOT;
 }
 
-/* Runs at the far end of the pair of interfaces through which the tick circulates, see sni/tick.h. */
+/* Runs at the receiving end of the veth pair through which the timer packet circulates; see sni/tick.h. */
 SEC("tc")
 int weir_tick(struct __sk_buff *context)
 {

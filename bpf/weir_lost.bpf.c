@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Counts the frames that XDP redirected and the outgoing NIC did not accept. The kernel drops them after the program has returned,
- * and reports that only to tracepoints. If a NIC refuses all frames, TC sends to it from then on.
+ * Counts the frames that XDP redirected and the outgoing NIC did not accept. The kernel drops them after the program
+ * has returned, and reports that only to tracepoints. If a NIC accepts no XDP frames at all, later packets for it are
+ * sent by TC instead.
  */
 #include <linux/bpf.h>
 #include <asm-generic/errno.h>
@@ -42,7 +43,10 @@ static __always_inline bool is_refusal(int error)
 	return error == -ENXIO || error == -EOPNOTSUPP || error == -EINVAL;
 }
 
-/* from is the address of the incoming interface's struct net_device, and to is the index of the outgoing one. */
+/*
+ * Counts lost frames. The parameter "from" points to the incoming interface's struct net_device, and "to" is the
+ * outgoing interface's index.
+ */
 static __always_inline void count_lost(__u64 from, __u32 to, int frames, int error)
 {
 	__u32 reason = REASON_REDIRECT_LOST, zero = 0;
@@ -59,7 +63,7 @@ static __always_inline void count_lost(__u64 from, __u32 to, int frames, int err
 	}
 }
 
-/* Arguments: from, to, frames sent, frames dropped, error. */
+/* Tracepoint arguments: incoming device, outgoing device, frames sent, frames dropped, error. */
 SEC("raw_tp/xdp_devmap_xmit")
 int weir_lost(struct bpf_raw_tracepoint_args *context)
 {
@@ -70,7 +74,7 @@ int weir_lost(struct bpf_raw_tracepoint_args *context)
 	return 0;
 }
 
-/* Arguments: from, program, target, error, type and number of the map, number of the interface. */
+/* Tracepoint arguments: incoming device, program, target, error, map type, map ID, outgoing interface index. */
 SEC("raw_tp/xdp_redirect_err")
 int weir_refused(struct bpf_raw_tracepoint_args *context)
 {

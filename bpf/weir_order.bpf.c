@@ -9,7 +9,10 @@
 #include "order/deletion.h"
 #include "order/adoption.h"
 
-/* A packet may interrupt this program on its CPU, so it has scratch memory of its own. */
+/*
+ * Returns this program's own scratch memory. It cannot share that of the packet programs, because a packet may
+ * interrupt it on the same CPU.
+ */
 static __always_inline struct scratch *order_scratch_find(void)
 {
 	__u32 zero = 0;
@@ -69,7 +72,7 @@ __noinline bool order_run(__u32 index)
 	if (!order || !settings || !scratch || order->work == ORDER_NOTHING)
 		return false;
 	entry_from_order(&scratch->entry, order, settings);
-	if (order->work == ORDER_PUT) /* the client usually has no record here, and then the scan saves two searches */
+	if (order->work == ORDER_PUT) /* if the scan finds no record, as is usual, it saves two searches */
 		entry_scan_tags(&scratch->entry);
 	scratch->shadow = scratch->entry;
 	order->result = order_dispatch(order, scratch);

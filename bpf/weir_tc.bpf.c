@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * The programs at TC, where packets may be segmented later (GSO) and may have partial checksums. Ingress handles all packets that XDP did
- * not send. Egress translates the replies that the kernel's stack sends: those of local targets, and those that only the stack can send.
- * Packets that are not ours, or that the stack will forward, continue to the next program on the interface (TC_ACT_UNSPEC).
+ * The programs at TC, where packets may be segmented later (GSO) and may have partial checksums. The ingress program
+ * handles all packets that XDP has passed on. The egress program translates replies that leave through the kernel's
+ * stack, because their target is local or because they could not be redirected. Packets that are not ours, or that the
+ * stack will forward, continue to the next program on the interface (TC_ACT_UNSPEC).
  */
 #include "balance.h"
 #include "explain.h"
@@ -19,7 +20,10 @@
 /* PACKET_OTHERHOST of linux/if_packet.h, which would drag in the C library. */
 #define PACKET_TO_OTHER_HOST 3
 
-/* The kernel checks only an interface's primary MAC, but there may be more, as with VRRP. */
+/*
+ * Whether the frame is addressed to another host. The kernel's pkt_type is not enough, because it considers only the
+ * interface's primary MAC, and VRRP for example adds others.
+ */
 static __always_inline bool is_for_other_host(hook_context *context)
 {
 	const void *frame;
@@ -60,7 +64,10 @@ static __always_inline enum step hook_parse(hook_context *context, struct scratc
 	return tc_parse(context, scratch, egress);
 }
 
-/* Jumps to weir_hello. On arm64, a program with functions can do that since 6.0, which also brought this helper. */
+/*
+ * Tail-calls weir_hello. On arm64, a program with subprograms can make tail calls only since Linux 6.0. That version is
+ * detected by a helper that it introduced.
+ */
 static __always_inline int hand_over(hook_context *context)
 {
 	if (is_x86() || bpf_core_enum_value_exists(enum bpf_func_id, BPF_FUNC_tcp_raw_gen_syncookie_ipv4))
@@ -69,8 +76,9 @@ static __always_inline int hand_over(hook_context *context)
 }
 
 /*
- * Whether a packet is a reply that the node of its server has translated (endpoint.h), and has a VIP of this host as its source. The
- * kernel would drop it as a martian. If so, scratch->rewrite sends it on to the client unchanged.
+ * Whether a packet is a reply that the server's node has already translated (endpoint.h), so that its source is a VIP
+ * of this host. The kernel would drop such a packet as a martian. If it is one, scratch->rewrite is set up to forward
+ * it to the client unchanged.
  */
 __noinline bool find_translated_reply(hook_context *context, struct scratch *scratch)
 {
@@ -126,7 +134,10 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 		step = check_translate(context, scratch);
 	if (step != STEP_REFUSE)
 		return TC_ACT_UNSPEC;
-	/* A client can also lower the MTU of this host's route to it, with an ICMP error that quotes any packet of this host. */
+	/*
+	 * The hop's MTU cannot be trusted either: a client can lower the MTU of this host's route to it with a forged ICMP
+	 * error. So do not report a harmful MTU to a full-NAT target.
+	 */
 	if (scratch->reason == REASON_TOO_BIG &&
 	    !mode_may_report_mtu(&scratch->rewrite, scratch->rewrite.direction == DIRECTION_REPLY,
 				 scratch->rewrite.hop.mtu))
@@ -164,7 +175,7 @@ int weir_ingress(struct __sk_buff *context)
 	return traced(context, scratch, balance(context, scratch, false));
 }
 
-/* Runs at the far end of the queue in which packets wait, see output/fragment_queue.h. */
+/* Runs at the receiving end of the veth pair in which held packets circulate; see output/fragment_queue.h. */
 SEC("tc")
 int weir_wait(struct __sk_buff *context)
 {

@@ -13,7 +13,7 @@ static __always_inline bool is_standby(__u32 interface, const struct settings *s
 	return is_special_in(settings, interface) && interface_has(interface, LINK_STANDBY);
 }
 
-/* This is a function of its own, so that its stack is free again for balance(). */
+/* Runs the fast path. It is not inlined, so that its stack space is released before balance() runs. */
 __noinline int try_fast_path(struct xdp_md *context, bool may_be_partial, bool is_traced)
 {
 	const struct settings *settings = settings_find();
@@ -57,7 +57,7 @@ static __always_inline int xdp_main(struct xdp_md *context, bool may_be_partial)
 	return verdict;
 }
 
-/* For packets from a wire, which are complete and have their checksums. */
+/* The program for physical NICs, whose packets are not merged and have complete checksums. */
 SEC("xdp.frags")
 int weir_xdp(struct xdp_md *context)
 {
@@ -65,8 +65,9 @@ int weir_xdp(struct xdp_md *context)
 }
 
 /*
- * For packets from this host or from another guest on the same machine, and for merged packets. Their checksum may be
- * partial, because the sender offloaded it to a NIC that they never reach. Only TC can tell that, not XDP.
+ * The program for packets from this host or from another guest on the same machine, and for merged packets. Their
+ * checksum may be partial, because the sender offloaded it to a NIC that they never reach. Only TC can see that for
+ * certain.
  */
 SEC("xdp.frags")
 int weir_xdp_local(struct xdp_md *context)
@@ -75,8 +76,8 @@ int weir_xdp_local(struct xdp_md *context)
 }
 
 /*
- * The same for generic XDP. For a program that takes several buffers, the kernel copies the packet and forgets where its Ethernet header
- * is (seen in 6.18), so TC would find none.
+ * Like weir_xdp_local(), for generic XDP, but without multi-buffer support. For a multi-buffer program, the kernel
+ * copies the packet and loses the offset of its Ethernet header (seen in 6.18), so TC would not find that header.
  */
 SEC("xdp")
 int weir_xdp_generic(struct xdp_md *context)

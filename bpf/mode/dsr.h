@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Direct server return. The target has the VIP itself, gets the client's packets as they are, by its MAC or through a tunnel, and
- * answers past this host. So a connection's state is derived from the client's packets alone:
+ * replies to the client directly. So a connection's state is derived from the client's packets alone:
  *
  *   established   by the ACK that follows its SYN, or without a SYN by a packet a second after the first, as a UDP flow is
  *   closed        by the client's FIN; it is no longer open, but its record stays, because the target may still answer
  *   reset         by the client's RST, as in nat.h
  *
- * Nothing here proves a client's address, so these flows share the room of UDP, see flow/capacity.h. A packet without a record still
- * goes to the target that the hash names on every node.
+ * A client's address cannot be verified here, so these flows share the table quota of UDP flows; see flow/capacity.h. A packet without a record still
+ * goes to the target that the hash selects, which is the same on every node.
  */
 #ifndef WEIR_MODE_DSR_H
 #define WEIR_MODE_DSR_H
@@ -17,14 +17,14 @@
 #include "packet/tunnel.h"
 #include "select/listener.h"
 
-#define FIRST_WINDOW 65536 /* a client's first packets may be lost, but it sends no more than this before an answer */
+#define FIRST_WINDOW 65536 /* most bytes that a client sends before an ACK; its first packets may be lost */
 
 static __always_inline bool is_dsr(const struct flow *flow)
 {
 	return flow->mode & MODE_DSR;
 }
 
-/* Gives a new flow this mode. tcp is the header of its first packet, if that has one. */
+/* Sets up a new flow for direct server return. tcp is the TCP header of its first packet, or NULL. */
 static __always_inline void dsr_begin(struct flow *flow, const struct service *service, const struct target *target,
 				      const struct tcphdr *tcp)
 {
@@ -36,9 +36,12 @@ static __always_inline void dsr_begin(struct flow *flow, const struct service *s
 			.family = target->family,
 			.source = nth_source(service, target->family, tunnel_entropy(flow->client, flow->client_port)),
 		};
-	/* With a source but no source port, the flow has the key of no reply and conflicts with no flow to another VIP. */
+	/*
+	 * With a source address but no source port, the flow matches no reply, so it cannot conflict with a flow to another
+	 * VIP.
+	 */
 	flow->source = SOURCE_VIP;
-	flow->answered = ANSWERED_UNPROVEN; /* replies bypass this host, so a missing one is not the target's timeout */
+	flow->answered = ANSWERED_UNPROVEN; /* replies bypass this host, so never count a handshake timeout */
 	flow->syn_time = 0;
 	if (tcp && flow->state == FLOW_SYN_SENT)
 		flow->acknowledgment = bpf_ntohl(tcp->seq) + 1;
@@ -72,7 +75,10 @@ static __always_inline struct closing dsr_closing(__u8 tcp_flags)
 	return tcp_flags & TCP_RST ? (struct closing){ ON_CLOSE, FLOW_RESET } : (struct closing){ ON_FLAGS, BOTH_FINS };
 }
 
-/* The rewrite's destination is used only for routing and as the tunnel's destination. */
+/*
+ * Fills the rewrite for direct server return. Its destination is used only for routing and as the tunnel's destination;
+ * the packet keeps the VIP.
+ */
 static __always_inline void dsr_rewrite(struct rewrite *rewrite, const struct flow *flow,
 					const struct flow_addresses *addresses, __u8 family)
 {
@@ -99,7 +105,10 @@ static __always_inline const __be32 *tunnel_source(const struct rewrite *rewrite
 	return source && source->family == rewrite->tunnel.family ? source->address : NULL;
 }
 
-/* Prepares a packet for a hop. It is the counterpart of rewrite_packet() for this mode. */
+/*
+ * Decrements the TTL, adds the tunnel header if there is one, and writes the next hop's MACs. This is the counterpart
+ * of rewrite_packet() for direct server return.
+ */
 static __always_inline bool dsr_forward(hook_context *context, const struct packet *packet,
 					const struct rewrite *rewrite, const struct hop *hop)
 {
@@ -113,7 +122,10 @@ static __always_inline bool dsr_forward(hook_context *context, const struct pack
 		source = tunnel_source(rewrite);
 		if (!source)
 			return false;
-		/* IP in IP of the packet's own family is passed as a constant, so the compiler removes the other branches. */
+		/*
+		 * For IP in IP within one address family, pass the tunnel as a constant, so that the compiler removes the other
+		 * branches.
+		 */
 		if (!(rewrite->tunnel.family == same_family.family && !rewrite->tunnel.port ?
 			      tunnel_wrap(context, packet, same_family, source, rewrite->destination.address) :
 			      tunnel_wrap(context, packet, rewrite->tunnel, source, rewrite->destination.address)))

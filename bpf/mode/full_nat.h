@@ -9,7 +9,10 @@
 #include "mode/nat.h"
 #include "mode/source_port.h"
 
-/* A target keeps one path MTU for each source address (RFC 1191 section 6.2), so one client's small MTU would apply to all clients. */
+/*
+ * The smallest path MTU that is reported to a target. A target keeps one path MTU per source address (RFC 1191 section
+ * 6.2), and clients share these addresses, so one client's small MTU would apply to all.
+ */
 #define SHARED_MTU_MIN 1280
 
 static __always_inline bool is_full_nat(const struct flow *flow)
@@ -28,8 +31,8 @@ static __always_inline bool is_in_network_of(const struct target *target, const 
 }
 
 /*
- * A target on this host needs no full NAT: its replies pass here anyway, and the kernel would refuse a request from one of its
- * own addresses.
+ * Whether a target is on this host. Such a target needs no full NAT: its replies pass through the data path anyway, and
+ * the kernel would drop a request whose source is one of its own addresses.
  */
 __noinline bool is_on_this_host(struct target *target)
 {
@@ -43,8 +46,9 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 	if (!(flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN)))
 		return false;
 	/*
-	 * A local target may be its own client, as when a Kubernetes node calls its own API server. That flow needs another source: once
-	 * the VIP has moved, this host would drop the requests, because they arrive with its own address. A loopback address never moves.
+	 * A local target may be its own client, as when a Kubernetes node calls its own API server. Such a flow needs a
+	 * translated source. Otherwise, after the VIP has moved to a peer, the requests would come back with this host's own
+	 * address as their source and be dropped. Loopback clients are exempt, because their packets never leave this host.
 	 */
 	if (is_on_this_host((struct target *)target))
 		return same_address(target->address, client) && !address_is_loopback(target->family, client);
@@ -52,8 +56,9 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 }
 
 /*
- * Gives a new flow this mode and its source address. The VIP is checked before it becomes the source, because a listener without
- * an address also takes packets for other hosts' addresses.
+ * Sets up a new flow for full NAT and chooses its source address. The VIP is used as the source only if it belongs to
+ * this host, which must be checked because a listener without an address also accepts packets for other hosts'
+ * addresses.
  */
 static __always_inline enum reason full_nat_begin(struct flow_entry *entry, const struct service *service,
 						  const struct target *target)
@@ -64,7 +69,10 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 	flow->source = listed_source(service, flow, 0);
 	if (flow->source)
 		return REASON_NONE;
-	/* A target on this host has neither a network nor a route. Its source is translated only if it is its own client, which can reach the VIP. */
+	/*
+	 * Use the VIP as the source if it is in the target's network. Also use it for a target on this host, which has no
+	 * route to take a source from. Such a target gets here only as its own client, so it can reach the VIP.
+	 */
 	if ((is_in_network_of(target, entry->addresses.vip) || is_on_this_host((struct target *)target)) &&
 	    (service->flags & SERVICE_HAS_VIP || is_own_address(flow->family, entry->addresses.vip))) {
 		flow->source = SOURCE_VIP;
@@ -103,7 +111,7 @@ __noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struc
 	else
 		entry_set_client(entry, FAMILY_V4, key->protocol, (__be32[4]){ flow->client }, flow->client_port);
 	entry_set_target(entry, key->source, key->source_port);
-	entry_set_vip(entry, key->destination, 0); /* it is compared only for SOURCE_VIP */
+	entry_set_vip(entry, key->destination, 0); /* the VIP is compared only if the source is SOURCE_VIP */
 	entry->flow.source = flow->source;
 	entry->flow.source_port = key->destination_port;
 	if (entry->flow.source != SOURCE_VIP)
@@ -123,7 +131,7 @@ static __always_inline void full_nat_rewrite_words(struct rewrite *rewrite, cons
 		end_rewrite_set(&rewrite->destination, words, source, flow->source_port, client, flow->client_port);
 }
 
-/* Adds the client's end to the rewrite of nat_rewrite(). */
+/* Adds the translation of the client's address and port to a rewrite that nat_rewrite() has filled. */
 static __always_inline void full_nat_rewrite(struct rewrite *rewrite, const struct flow *flow,
 					     const struct flow_addresses *addresses, __u8 family,
 					     enum direction direction)
@@ -134,16 +142,19 @@ static __always_inline void full_nat_rewrite(struct rewrite *rewrite, const stru
 		full_nat_rewrite_words(rewrite, flow, 1, &flow->client, &flow->vip, direction);
 }
 
-/* An ICMP error leaves with this host's address, whoever sent it, because networks drop packets with a foreign source. */
+/*
+ * Gives an ICMP error the translated source address, whoever sent it, because networks drop packets with a foreign
+ * source.
+ */
 static __always_inline void full_nat_icmp_rewrite(struct rewrite *rewrite, const struct packet *packet)
 {
 	rewrite->source.address_delta = checksum_address_delta(packet->key.source, rewrite->source.address, 4);
 }
 
 /*
- * Keeps a half-open flow at its client's first RST, and returns whether it did. If the target still has a connection of the source
- * port, as after a flood, it answers the SYN with an ACK, and the client resets that connection. Now the port is free there, and the
- * client's next SYN should have it.
+ * Keeps a half-open flow despite its client's first RST, and returns whether it did. If the target still has an old
+ * connection from this source port, as after a flood, it answers the SYN with an ACK. The client's RST then ends that
+ * old connection. The port is now known to be free at the target, so the flow keeps it for the client's next SYN.
  */
 static __always_inline bool full_nat_outlives_reset(const struct packet *packet, struct flow_entry *entry)
 {
@@ -156,8 +167,9 @@ static __always_inline bool full_nat_outlives_reset(const struct packet *packet,
 }
 
 /*
- * Whether a client's packet may reach another client's connection, which the target still has on this source port. The target's
- * SYN-ACK shows that it has none. Data of such a connection is not translated either, see is_direct_reply().
+ * Whether a client's packet could reach another client's old connection, which the target may still have on this source
+ * port. That is possible until the target sends a SYN-ACK. The target's data on such a connection is not translated
+ * either; see is_direct_reply().
  */
 static __always_inline bool full_nat_may_reach_earlier(const struct packet *packet, const struct flow *flow)
 {
@@ -166,8 +178,8 @@ static __always_inline bool full_nat_may_reach_earlier(const struct packet *pack
 }
 
 /*
- * Marks the source port as in TIME-WAIT if a FIN shows that the target closes first. acknowledges_fin is as for
- * nat_closing().
+ * Marks the source port as in TIME-WAIT if a FIN shows that the target closes first. acknowledges_fin is true if the
+ * packet comes from the target and acknowledges the client's FIN.
  */
 static __always_inline void full_nat_note_fin(hook_context *context, const struct packet *packet, struct flow *flow,
 					      enum direction direction, bool acknowledges_fin)

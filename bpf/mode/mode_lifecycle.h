@@ -12,7 +12,10 @@
 #include "mode/proxy_protocol.h"
 #include "mode/splice.h"
 
-/* Whether a flow's handshake is a SYN, a SYN-ACK and an ACK that all pass here, and only get their addresses and ports changed. */
+/*
+ * Whether a flow has a plain handshake: its SYN, SYN-ACK and ACK all pass through this host, and only their addresses
+ * and ports are rewritten.
+ */
 static __always_inline bool mode_has_plain_handshake(const struct flow *flow)
 {
 	return flow->mode == MODE_NAT;
@@ -25,7 +28,7 @@ static __always_inline bool mode_is_plain_listener(const struct service *service
 				   SERVICE_PROXY_V2));
 }
 
-/* Whether the SYNs of a listener need no more than a target and a record. */
+/* Whether the fast path can handle a listener's SYNs, because they need only a target and a flow record. */
 static __always_inline bool mode_has_fast_syn(const struct service *service)
 {
 	return mode_is_plain_listener(service) || service->flags & SERVICE_DSR;
@@ -89,15 +92,18 @@ __noinline enum reason mode_choose(hook_context *context, struct scratch *scratc
 		set_first_sequence(flow, bpf_ntohl(tcp->seq) + 1);
 	}
 	/*
-	 * A picked-up connection cannot continue: its source port is unknown, and so is whether its target got the PROXY
-	 * header.
+	 * A connection that was adopted mid-stream cannot continue with full NAT or the PROXY protocol, because this node
+	 * knows neither its source port nor whether its target got the PROXY header.
 	 */
 	if (is_in(PICKED_UP, flow->state) && (is_full_nat(flow) || flags & (SERVICE_PROXY_V1 | SERVICE_PROXY_V2)))
 		return is_expiry_paused(settings, jiffies()) ? REASON_FLOW_PENDING : REASON_CONNECTION_UNKNOWN;
 	return reason;
 }
 
-/* Whether a client's packet is the RST that answers a challenge of flow/syn_challenge.h. If so, its address is proven from now on. */
+/*
+ * Whether a client's packet is the RST that answers a SYN challenge (flow/syn_challenge.h). If so, the client's address
+ * counts as verified from now on.
+ */
 __noinline bool mode_accepts_proof(hook_context *context, struct packet *packet)
 {
 	const struct service *service = packet && packet->tcp_flags & TCP_RST ? listener_find(packet) : NULL;
@@ -107,7 +113,10 @@ __noinline bool mode_accepts_proof(hook_context *context, struct packet *packet)
 	       challenge_accept(&packet->key, bpf_ntohl(tcp->seq));
 }
 
-/* Whether a refusal of this flow's SYN is kept from the client. Delayed binding repeats its own SYN. */
+/*
+ * Whether a target's refusal of this flow's SYN is hidden from the client, and the SYN is retried. Spliced flows are
+ * excluded, because delayed binding does its own retries.
+ */
 static __always_inline bool mode_may_repeat_syn(const struct flow *flow)
 {
 	return retries_of(flow) && !is_spliced(flow);
@@ -131,13 +140,15 @@ static __always_inline int mode_reserve_source(hook_context *context, struct scr
 	return port_allocate(scratch, tcp ? bpf_ntohl(tcp->seq) : 0, settings);
 }
 
-/* Whether mode_reserve_source() would find what the flow in scratch->entry needs. */
+/* Whether a source port is available for the flow in scratch->entry, or the flow needs none. Reserves nothing. */
 static __always_inline bool mode_finds_source(struct scratch *scratch)
 {
 	return !is_full_nat(&scratch->entry.flow) || port_is_available(scratch);
 }
 
-/* Whether the packets of a half-open flow belong to hook_track_header(). */
+/*
+ * Whether a half-open flow's PROXY header is still unacknowledged, so that hook_track_header() must handle its packets.
+ */
 static __always_inline bool mode_header_is_pending(const struct flow *flow)
 {
 	return header_is_pending(flow);
@@ -161,7 +172,7 @@ static __always_inline bool mode_unconfirmed_needs_probe(hook_context *context, 
 	return mode_is_guarded(&scratch->entry.flow) && guard_unconfirmed(context, scratch);
 }
 
-/* Notes a FIN before mode_close() applies it to a confirmed flow. */
+/* Records a FIN for mode/proxy_guard.h. Call it before mode_close() applies the FIN to a confirmed flow. */
 static __always_inline void mode_note_fin(hook_context *context, const struct packet *packet, struct flow *flow,
 					  enum direction direction)
 {
@@ -175,7 +186,10 @@ static __always_inline bool mode_holds_segments(const struct flow *flow)
 	return header_is_pending(flow) && (flow->answered & (ANSWERED_HEADER | ANSWERED_DELIVERED)) == ANSWERED_HEADER;
 }
 
-/* Whether a flow has a source port or a PROXY header. Either belongs to one connection, so the next one needs a flow of its own. */
+/*
+ * Whether a flow can serve only one connection, because it has a source port or a PROXY header. The next connection
+ * from the same client port then needs a new flow.
+ */
 static __always_inline bool mode_is_single_use(const struct flow *flow)
 {
 	return flow->mode & (MODE_FULL_NAT | MODE_PROXY);
@@ -201,7 +215,10 @@ static __always_inline bool mode_repeats(const struct flow *opened, const struct
 	       (!(flow->mode & MODE_PROXY) || first_sequence(opened) == first_sequence(flow));
 }
 
-/* Whether a client's packet must not pass its half-open flow, because it may reach an earlier connection of another client. */
+/*
+ * Whether a client's packet on a half-open flow must be dropped, because it could reach another client's earlier
+ * connection at the target.
+ */
 static __always_inline bool mode_may_reach_earlier(const struct packet *packet, const struct flow *flow)
 {
 	return !mode_proxies_handshake(flow) && full_nat_may_reach_earlier(packet, flow);
@@ -243,7 +260,10 @@ static __always_inline bool mode_reply_confirms(hook_context *context, const str
 	       nat_reply_confirms(context, packet, entry, settings);
 }
 
-/* Whether a target's packet acknowledges the client's FIN. A spliced flow need not know: only a proven handshake replaces it. */
+/*
+ * Whether a target's packet acknowledges the client's FIN. This is not tracked for a spliced flow, because only a
+ * completed handshake can replace such a flow.
+ */
 static __always_inline bool mode_acknowledges_fin(hook_context *context, const struct packet *packet,
 						  const struct flow *flow)
 {

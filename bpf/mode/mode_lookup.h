@@ -7,7 +7,10 @@
 #include "mode/nat.h"
 #include "mode/splice.h"
 
-/* Builds the lookup key for a packet that travels in this direction and carries the client's address. */
+/*
+ * Builds the lookup key for a packet in this direction that contains the client's real address, unlike a full-NAT
+ * reply.
+ */
 static __always_inline void mode_plain_key(struct flow_entry *entry, __u8 family, const struct flow_key *key,
 					   enum direction direction, const struct settings *settings)
 {
@@ -40,13 +43,13 @@ __noinline int entry_from_key(struct flow_entry *entry, __u32 family, struct flo
 
 /* Proxied handshakes. */
 
-/* Whether the client of this flow made its handshake with this host, so that its SYN never passed. */
+/* Whether this host answered the client's handshake itself, so that the client's SYN was never forwarded. */
 static __always_inline bool mode_proxies_handshake(const struct flow *flow)
 {
 	return is_spliced(flow);
 }
 
-/* Whether this host answers the SYNs for a listener. Such a listener cannot pick connections up. */
+/* Whether this host answers the SYNs for a listener. Such a listener cannot adopt connections mid-stream. */
 static __always_inline bool mode_proxies_listener(const struct service *service)
 {
 	return service && service->flags & SERVICE_SNI;

@@ -15,7 +15,10 @@ static __always_inline enum flow_mode base_mode(const struct flow *flow)
 	return flow->mode & (MODE_FULL_NAT | MODE_DSR);
 }
 
-/* Fills all of a rewrite but its hop. The addresses are read only for an IPv6 client or target. The fast path passes base_mode() as a constant. */
+/*
+ * Fills in a rewrite, except for its next hop. The addresses parameter is read only if the client or the target is
+ * IPv6. mode is the flow's base_mode(), which the fast path passes as a constant.
+ */
 static __always_inline void mode_rewrite(struct rewrite *rewrite, const struct flow *flow,
 					 const struct flow_addresses *addresses, __u8 family, enum direction direction,
 					 enum flow_mode mode)
@@ -47,7 +50,10 @@ __noinline int mode_rewrite_entry(struct scratch *scratch, enum direction direct
 	return 0;
 }
 
-/* A number that depends on everything that mode_rewrite() has read, for flow_is_unchanged(). */
+/*
+ * Returns a value that depends on every field that mode_rewrite() has read. flow_is_unchanged() uses it to order its
+ * check after those reads.
+ */
 static __always_inline __u32 rewrite_dependency(const struct rewrite *rewrite)
 {
 	return rewrite_address_delta(rewrite) + rewrite_port_delta(rewrite) + rewrite->target + rewrite->mode +
@@ -66,7 +72,10 @@ static __always_inline __u32 mode_translate_syn(hook_context *context, const str
 	return delta;
 }
 
-/* Changes what the mode changes in a packet besides addresses and ports, and returns the checksum's delta. */
+/*
+ * Applies the mode's changes other than addresses and ports, such as sequence numbers and TCP options. Returns the
+ * checksum delta.
+ */
 __noinline int mode_translate(hook_context *context, struct scratch *scratch)
 {
 	__u32 delta;
@@ -101,7 +110,7 @@ static __always_inline bool mode_keeps_addresses(__u8 mode)
 	return mode & MODE_DSR;
 }
 
-/* Prepares a packet that keeps its addresses for a hop. */
+/* Prepares a direct server return packet for its next hop; see dsr_forward(). */
 static __always_inline bool mode_forward_fast(hook_context *context, const struct packet *packet,
 					      const struct rewrite *rewrite, const struct hop *hop)
 {
@@ -114,7 +123,10 @@ __noinline bool mode_forward(hook_context *context, struct scratch *scratch)
 	return scratch && dsr_forward(context, &scratch->packet, &scratch->rewrite, &scratch->rewrite.hop);
 }
 
-/* Applies scratch->rewrite to the packet. If it is routed, it also gets the MACs of the hop. False: it must not leave. */
+/*
+ * Applies scratch->rewrite to the packet. A routed packet also gets the next hop's MACs. Returns false if the packet
+ * must be dropped.
+ */
 static __always_inline bool mode_apply(hook_context *context, struct scratch *scratch, bool routed)
 {
 	if (mode_keeps_addresses(scratch->rewrite.mode))
@@ -125,7 +137,10 @@ static __always_inline bool mode_apply(hook_context *context, struct scratch *sc
 
 /* ICMP errors. */
 
-/* mode_rewrite_entry() for an error about a flow that is not confirmed. Before the SYN-ACK it can only quote the SYN. */
+/*
+ * Like mode_rewrite_entry(), for an ICMP error about an unconfirmed flow. Before the SYN-ACK, the error can only quote
+ * the SYN, whose sequence number is shifted if the flow has a PROXY header.
+ */
 static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum direction direction)
 {
 	mode_rewrite_entry(scratch, direction);
@@ -153,7 +168,7 @@ static __always_inline __u32 mode_translate_quote(hook_context *context, const s
 	       header_shift_quote(context, quote, rewrite);
 }
 
-/* Turns the flow's rewrite into that of the error's own IP header. */
+/* Adapts the flow's rewrite for the outer IP header of an ICMP error. */
 static __always_inline void mode_icmp_rewrite(struct rewrite *rewrite, const struct packet *packet,
 					      const struct quote *quote)
 {

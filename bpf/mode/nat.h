@@ -11,8 +11,9 @@
 #include "packet/rewrite.h"
 
 /*
- * In NAT, replies must pass the data path. They do not if the client has the target's address, or a loopback address of this host.
- * The exception is a loopback client with a loopback target: all their packets pass the loopback interface, even with equal addresses.
+ * Whether a target's replies to this client would pass through the data path, as NAT requires. They do not if the
+ * client has the target's address or a loopback address. The exception is a loopback client with a loopback target: all
+ * their packets pass through the loopback interface, even if the addresses are equal.
  */
 static __always_inline bool nat_can_answer(const struct target *target, const __be32 *client)
 {
@@ -55,7 +56,10 @@ static __always_inline void nat_icmp_rewrite(struct rewrite *rewrite, const stru
 	rewrite->source.address_delta = 0;
 }
 
-/* Notes the client's FIN in the entry of a connection that was picked up. No later packet would show that the client has closed. */
+/*
+ * Records a client's FIN on a flow that was adopted mid-stream and is still unconfirmed, because no later packet would
+ * show that the client has closed. Returns whether the packet is such a FIN.
+ */
 static __always_inline bool nat_note_early_fin(hook_context *context, const struct packet *packet,
 					       struct flow_entry *entry)
 {
@@ -69,9 +73,12 @@ static __always_inline bool nat_note_early_fin(hook_context *context, const stru
 /*
  * Applies a client's packet to its half-open flow, and returns whether it confirms the flow.
  *
- * TCP is confirmed by the ACK of the target's SYN-ACK. An RST may be forged: it ends a handshake, which the next SYN begins again, but
- * not a guest. Nothing proves the address of a UDP client. Its flow is confirmed by a datagram after a reply, or by any datagram a
- * second after the first. So neither a single query nor a flood of single datagrams confirms a flow.
+ * A TCP flow is confirmed by the ACK of the target's SYN-ACK. An RST may be forged, so it removes only a flow that
+ * is still in its handshake, which the next SYN can restart. It never removes a guest (FLOW_GUEST).
+ *
+ * The address of a UDP client cannot be verified. A UDP flow is confirmed by a datagram that follows a reply, or by
+ * any datagram at least a second after the first. So neither a single query nor a flood of single datagrams confirms a
+ * flow.
  */
 static __always_inline bool nat_request_confirms(hook_context *context, const struct packet *packet,
 						 struct flow_entry *entry, const struct settings *settings)
@@ -95,7 +102,7 @@ static __always_inline bool nat_request_confirms(hook_context *context, const st
 	       (state == FLOW_SYN_RECEIVED && acknowledges_syn_ack(context, packet, &entry->flow));
 }
 
-/* Whether a target's packet would change its half-open flow. Only then is its origin checked. */
+/* Whether a target's packet would change its half-open flow. Only such packets need the reverse path check. */
 static __always_inline bool nat_reply_matters(const struct packet *packet, const struct flow *flow,
 					      const struct settings *settings)
 {
@@ -126,7 +133,10 @@ static __always_inline void note_syn_ack(hook_context *context, const struct pac
 	record_write(entry, HALF_OPEN);
 }
 
-/* Applies a reply to its half-open flow, and returns whether it confirms it. A connection that was picked up is confirmed by any reply. */
+/*
+ * Applies a reply to its half-open flow, and returns whether it confirms the flow. A flow that was adopted mid-stream
+ * is confirmed by any reply except a SYN-ACK or an RST.
+ */
 static __always_inline bool nat_reply_confirms(hook_context *context, const struct packet *packet,
 					       struct flow_entry *entry, const struct settings *settings)
 {
@@ -148,8 +158,8 @@ static __always_inline bool nat_reply_confirms(hook_context *context, const stru
 }
 
 /*
- * Returns the event and flags for a FIN or RST. acknowledges_fin: the packet is the target's, and acknowledges the
- * client's FIN.
+ * Returns the event and flags for a FIN or RST. acknowledges_fin is true if the packet comes from the target and
+ * acknowledges the client's FIN.
  */
 static __always_inline struct closing nat_closing(__u8 tcp_flags, enum direction direction, bool acknowledges_fin)
 {

@@ -28,10 +28,10 @@
 #define TARGET_COOKIE_SECONDS 125 /* Linux: two periods of 60 s */
 #define FIN_WAIT_SECONDS 55 /* less than Linux's TIME-WAIT, and than its default of net.ipv4.tcp_fin_timeout */
 
-/* The answer to a guard probe may go to another node, so a shadow waits only 1/10 of a second for it. */
+/* A shadow waits only 1/10 of a second for the answer to a guard probe, because the answer may go to another node. */
 #define GUARD_TIMEOUT_DIVISOR 10
 
-/* The bits of flow.answered, once a flow with a header is confirmed. */
+/* The bits of flow.answered after a flow with a PROXY header has been confirmed. */
 #define GUARD_FIN_AGE 0x7f /* one more than the flow's age in seconds at the target's FIN; 0: not known */
 #define GUARD_FIN_TRUSTED 0x80 /* if the target closes last, the flow will get FLOW_CLOSED_BY_TARGET */
 
@@ -40,14 +40,17 @@ static __always_inline __u32 age_seconds(const struct flow *flow, const struct s
 	return elapsed(flow->created, jiffies()) / settings->hz;
 }
 
-/* Whether the target of a flow may have no socket for a client's packet, because of the FINs that have passed. */
+/*
+ * Whether the FINs seen so far mean that the target may already have closed the socket that this client's packet is
+ * for.
+ */
 static __always_inline bool may_be_closed(const struct flow *flow, bool has_data, bool has_fin, __u32 age)
 {
 	if (flow->state == FLOW_GUEST_CLOSING) /* a guest uses flow.answered for other bits */
 		return has_data && (flow->flags & FLOW_FIN_CLIENT || age >= FIN_WAIT_SECONDS);
 	if (!(flow->flags & FLOW_FIN_TARGET))
 		return false;
-	/* A new SYN ends TIME-WAIT. */
+	/* With FLOW_REOPENING the socket may be gone too, because a new SYN ends the target's TIME-WAIT. */
 	if (has_data && flow->flags & FLOW_FIN_CLIENT &&
 	    (!(flow->answered & GUARD_FIN_TRUSTED) || flow->flags & (FLOW_CLOSED_BY_TARGET | FLOW_REOPENING)))
 		return true;
@@ -71,8 +74,9 @@ __noinline bool may_open_connection(hook_context *context, struct packet *packet
 }
 
 /*
- * Notes a client's FIN before it changes the confirmed flow. A target that closes last acknowledges that FIN in its own FIN. This is
- * recognized only if all FINs have had the same number, and never in a spliced flow.
+ * Records a client's FIN before it changes the confirmed flow. A target that closes last is recognized because its FIN
+ * acknowledges the client's FIN. That works only if all of the client's FINs had the same sequence number, and never
+ * for a spliced flow. GUARD_FIN_TRUSTED records whether it works for this flow.
  */
 static __always_inline void guard_note_client_fin(hook_context *context, const struct packet *packet, struct flow *flow)
 {
@@ -102,7 +106,10 @@ __noinline int guard_note_fin(hook_context *context, struct packet *packet, stru
 	return 0;
 }
 
-/* The peer's last reports may be missing, so a shadow waits for the answer to a guard probe. The first probe sets flow.answered and flow.seen. */
+/*
+ * Whether a shadow is still waiting for the answer to a guard probe. It must wait because the peer may have failed
+ * before it could report that the connection closed. The first probe sets flow.answered and flow.seen.
+ */
 static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const struct settings *settings)
 {
 	struct flow *flow = &entry->flow;
@@ -117,7 +124,10 @@ static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const
 	return true;
 }
 
-/* may_open_connection() for the guest or the shadow in scratch->entry. Only a guarded guest records its client's FIN and RST. */
+/*
+ * Like may_open_connection(), for the guest (FLOW_GUEST) or shadow in scratch->entry. Also records the client's FIN or
+ * RST on a guest, which only guarded flows need.
+ */
 __noinline bool guard_unconfirmed(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();

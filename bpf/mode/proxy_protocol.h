@@ -22,8 +22,8 @@ static __always_inline bool header_is_pending(const struct flow *flow)
 }
 
 /*
- * The sequence number of the client's first byte. Until the header is acknowledged, it is kept in the upper half of
- * recent_totals.
+ * The sequence number of the client's first byte. Until the PROXY header is acknowledged, this number is stored in the
+ * upper half of flow.recent_totals.
  */
 static __always_inline __u32 first_sequence(const struct flow *flow)
 {
@@ -41,7 +41,7 @@ static __always_inline bool may_have_data(const struct packet *packet, const str
 	       tcp_payload_length(packet, tcp);
 }
 
-/* The length of the entry's header; 0 if it has none. */
+/* The length of the entry's PROXY header, or 0 if it has none. */
 static __always_inline __u32 header_length(struct flow_entry *entry)
 {
 	return entry->flow.mode & MODE_PROXY ? proxy_header_write(entry, 0) : 0;
@@ -67,8 +67,8 @@ static __always_inline __u32 header_shift_packet(hook_context *context, const st
 }
 
 /*
- * A client accepts an ICMP error about its SYN only if the error quotes the client's own sequence number. Returns the
- * checksum delta.
+ * Restores the client's sequence number in an ICMP error about its SYN, because the client would ignore the error
+ * otherwise. Returns the checksum delta.
  */
 static __always_inline __u32 header_shift_quote(hook_context *context, const struct quote *quote,
 						const struct rewrite *rewrite)

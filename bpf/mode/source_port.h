@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Chooses the source port of a new flow. Random ports are tried (RFC 6056), and the one that costs least is taken.
+ * Chooses the source port of a new flow. It tries random ports (RFC 6056) and takes the one with the lowest enum
+ * port_cost.
  *
- * A target that closes a connection first keeps its port in TIME-WAIT. It accepts a SYN for that port only if the sequence number is
- * higher than the old connection's last, and the timestamp is not older (RFC 6191). Another client's numbers are unrelated.
- * Waiting out TIME-WAIT would limit a target to a few hundred connections a second. So the slot of a port in TIME-WAIT
- * remembers the high bits of that sequence number. The port goes to a SYN with a higher one where possible, and that SYN loses
- * its timestamp. No later packet needs any change.
+ * A target that closes a connection first keeps the port in TIME-WAIT. It accepts a new SYN from that port only if
+ * the sequence number is higher than the old connection's last one, and the timestamp is not older (RFC 6191). A
+ * different client meets these conditions only by chance, and waiting for TIME-WAIT to end would limit a target to a
+ * few hundred connections per second. So the slot of a port in TIME-WAIT stores the high bits of the last sequence
+ * number. Where possible, the port is given to a SYN with a higher sequence number, and that SYN's timestamp option is
+ * removed. Later packets need no change.
  */
 #ifndef WEIR_MODE_SOURCE_PORT_H
 #define WEIR_MODE_SOURCE_PORT_H
@@ -15,14 +17,14 @@
 #include "flow/syn_challenge.h"
 #include "select/listener.h"
 
-#define PORT_TRIES 64 /* fewer than half of the ports in TIME-WAIT suit a given SYN */
+#define PORT_TRIES 64 /* ports tried per search; a SYN can reuse fewer than half of those in TIME-WAIT */
 #define FRESH_TRIES 8 /* after this many tries, a recently used port is accepted */
 #define FLOOD_SAMPLE 16 /* this many half-open flows among the tries mean a flood, and the oldest is evicted */
 #define ADDRESS_TRIES (PORT_TRIES / FAMILY_SOURCES) /* consecutive tries with one source address */
 #define RESERVE_TRIES 4
-#define HANDSHAKE_SECONDS 2 /* how long a half-open flow keeps its port against SYNs that may be forged */
+#define HANDSHAKE_SECONDS 2 /* how long a half-open flow's port is protected from unverified SYNs */
 
-#define NEEDS_PROOF -2 /* returned instead of a position: the SYN gets a challenge */
+#define NEEDS_PROOF -2 /* returned instead of a slot position if the SYN must be challenged */
 
 #define TIME_WAIT_SEQUENCE_SHIFT (16 + TIME_WAIT_CLOCK_BITS)
 #define TIME_WAIT_SEQUENCES (1 << (16 - TIME_WAIT_CLOCK_BITS))
@@ -34,7 +36,7 @@ enum port_cost {
 	PORT_TIME_WAIT, /* the new connection runs without timestamps */
 	PORT_MAY_COLLIDE, /* the client may have to repeat its SYN */
 	PORT_SILENT, /* ends a connection that is silent, or that its client has reset */
-	PORT_HALF_OPEN, /* a handshake fails, unless it is forged */
+	PORT_HALF_OPEN, /* fails a pending handshake, which may be a forged one */
 	PORT_BUSY,
 };
 
@@ -57,7 +59,10 @@ __noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
 	return 0;
 }
 
-/* The SYN must be two steps ahead of the remembered bits, because the client may have sent more after they were noted. */
+/*
+ * The cost of a port that may be in TIME-WAIT, for a SYN with this sequence number. The number's high bits must exceed
+ * the stored bits by at least 2, because the old client may have sent more data after they were stored.
+ */
 static __always_inline enum port_cost time_wait_cost(struct port_slot slot, __u32 sequence,
 						     const struct settings *settings)
 {
@@ -78,7 +83,7 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 		return idle > settings->hz / 4 ? PORT_CLOSED : PORT_BUSY; /* the last ACK may be on its way */
 	case FLOW_SILENT:
 		return PORT_SILENT;
-	case FLOW_ESTABLISHED: /* traffic a second after a forged RST clears the flag */
+	case FLOW_ESTABLISHED: /* wait 2 s, because traffic a second after a forged RST clears FLOW_RESET */
 		return flags_of(word) & FLOW_RESET && idle > 2 * settings->hz ? PORT_SILENT : PORT_BUSY;
 	case FLOW_GUEST:
 		return idle > settings->closing_timeout ? PORT_SILENT : PORT_BUSY;
@@ -89,7 +94,10 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 	}
 }
 
-/* Whether a reply to the entry's source would look like a request. A range of ports counts only on its own VIP. */
+/*
+ * Whether the entry's source address and port belong to a listener, so that replies would be mistaken for requests. A
+ * listener's port range conflicts only on that listener's VIP.
+ */
 __noinline bool collides_with_listener(struct flow_entry *entry)
 {
 	__be32 source[4];
@@ -112,8 +120,8 @@ static __always_inline __u32 random_source_port(const struct settings *settings)
 }
 
 /*
- * The source address for a try, if the listener has :source-addresses. A client keeps one address while that address
- * has free ports.
+ * Returns the index of the source address to use for this attempt, if the listener has :source-addresses. A client
+ * keeps the same address while that address has free ports.
  */
 static __always_inline __u8 listed_source(const struct service *service, const struct flow *flow, __u32 try)
 {
@@ -170,8 +178,8 @@ __noinline bool port_try(struct scratch *scratch, __u32 try)
 }
 
 /*
- * During a flood the oldest half-open flow is evicted, which spares silent connections. Otherwise a handshake that is under way
- * is evicted last.
+ * Chooses between the cheapest port and that of the oldest half-open flow. During a flood, the oldest half-open flow is
+ * evicted, which spares silent connections. Otherwise a recent handshake is evicted only as a last resort.
  */
 static __always_inline const struct port_offer *best_offer(const struct port_choice *choice,
 							   const struct settings *settings)
@@ -185,8 +193,9 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
 }
 
 /*
- * Ends the flow that holds a key, if its cost does not exceed most. id is a record that is being adopted, or NO_FLOW. That record
- * is never ended, and it displaces any holder that is not established, whatever the cost.
+ * Ends the flow that holds a port, if the cost of doing so does not exceed the parameter "most". id is the record that
+ * is being adopted, or NO_FLOW. An adopted record is never ended here, and it displaces any holder that is not
+ * established, whatever the cost.
  */
 static __always_inline void port_evict(struct port_key *key, enum port_cost most, int id,
 				       const struct settings *settings)
@@ -202,7 +211,10 @@ static __always_inline void port_evict(struct port_key *key, enum port_cost most
 		remove_obsolete(slot.flow, word);
 }
 
-/* Whether the entry's source address is its VIP. Peers store such a flow with SOURCE_VIP, and records are compared by that number. */
+/*
+ * Whether the entry's source address is its VIP. Such a flow must be stored with SOURCE_VIP, as peers store it, because
+ * records are compared by their source index and not by the address.
+ */
 static __always_inline bool is_own_vip(const struct flow_entry *entry)
 {
 	__be32 source[4];
@@ -211,20 +223,29 @@ static __always_inline bool is_own_vip(const struct flow_entry *entry)
 	return same_address(source, entry->addresses.vip);
 }
 
-/* Whether the new flow's first packet may be a forged SYN. Datagrams cannot be challenged, and delayed binding has its own proof. */
+/*
+ * Whether the new flow's first packet may be a forged SYN that should be challenged. Datagrams cannot be challenged,
+ * and delayed binding has already verified its client with a SYN cookie.
+ */
 static __always_inline bool lacks_proof(struct scratch *scratch)
 {
 	return !is_udp(&scratch->packet) && !(scratch->entry.flow.mode & MODE_SPLICED) &&
 	       !is_proven(&scratch->packet.key);
 }
 
-/* Identifies a flow's target and the current jiffy. Once a search has found a flood, unproven SYNs of that jiffy skip the search. */
+/*
+ * Returns a value that identifies the flow's target and the current jiffy. After a port search has detected a flood,
+ * unverified SYNs with the same value skip the search and are challenged at once.
+ */
 static __always_inline __u32 flood_mark(const struct flow *flow)
 {
 	return jiffies() << 15 | (flow->target + 1);
 }
 
-/* Gives the flow in scratch->entry the best source of one search, and reserves its slot. NO_SLOT or NEEDS_PROOF if that fails. */
+/*
+ * Searches once for the best source address and port for the flow in scratch->entry, and reserves it. Returns the
+ * slot's position, or NO_SLOT or NEEDS_PROOF on failure.
+ */
 __noinline int port_choose(struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
@@ -264,8 +285,8 @@ __noinline int port_choose(struct scratch *scratch)
 }
 
 /*
- * Whether a port is available for the flow in scratch->entry. Reserves nothing, but leaves the flow's source address
- * set to that port's.
+ * Whether a source port is available for the flow in scratch->entry. Reserves nothing, but sets the flow's source
+ * address to the one that has the port.
  */
 __noinline bool port_is_available(struct scratch *scratch)
 {
@@ -299,8 +320,8 @@ static __always_inline int port_allocate(struct scratch *scratch, __u32 sequence
 }
 
 /*
- * Indexes a source that a peer or an earlier data path has chosen. Returns false if another flow keeps that port, or if no slot
- * could be reserved.
+ * Adds a source port that a peer or an earlier data path has chosen to the port index. Returns false if another flow
+ * keeps that port, or if no slot could be reserved.
  */
 static __always_inline bool port_adopt(struct flow_entry *entry, const struct settings *settings)
 {

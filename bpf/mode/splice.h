@@ -4,7 +4,7 @@
  * two ends disagree about the target's sequence numbers and about the window scales, and the record has the differences:
  *
  * - sequence_offset is the sequence number that the client knows, minus the target's own.
- * - The low four bits of scales are one more than the target's window scale; the client reads windows by SPLICE_SCALE. The high four
+ * - The low four bits of scales are one more than the target's window scale; the client was offered SPLICE_SCALE. The high four
  *   bits are the client's window scale if the target uses none, else 0.
  *
  * Peers and later versions read these fields, so their meaning is fixed.
@@ -18,7 +18,7 @@
 
 #define SPLICE_SCALE 8 /* windows of up to 16 MB, in steps of 256 bytes */
 #define SCALES_SAME (SPLICE_SCALE + 1)
-#define NO_SCALE 15 /* in place of the window scale of a SYN without that option */
+#define NO_SCALE 15 /* the window scale of a SYN that has no window scale option */
 #define SACK_EDGES 8
 
 static __always_inline bool is_spliced(const struct flow *flow)
@@ -26,14 +26,14 @@ static __always_inline bool is_spliced(const struct flow *flow)
 	return flow->mode & MODE_SPLICED;
 }
 
-/* The differences are not known before the target's SYN-ACK. */
+/* Marks a new flow as spliced. Its sequence offset and window scales are not known until the target's SYN-ACK. */
 static __always_inline void splice_begin(struct flow *flow)
 {
 	flow->mode |= MODE_SPLICED;
 	flow->scales = SCALES_SAME;
 }
 
-/* The record's scales, from the window scales in the client's SYN and the target's SYN-ACK. */
+/* Computes flow.scales from the window scales in the client's SYN and the target's SYN-ACK. */
 static __always_inline __u8 splice_scales(__u32 client, __u32 target)
 {
 	if (client == NO_SCALE)
@@ -41,7 +41,9 @@ static __always_inline __u8 splice_scales(__u32 client, __u32 target)
 	return target == NO_SCALE ? client << 4 | 1 : target + 1;
 }
 
-/* Whether a spliced flow's target still lacks bytes that this host has taken from the client. */
+/*
+ * Whether a spliced flow is still in delayed binding: its target has not yet acknowledged the client's buffered bytes.
+ */
 static __always_inline bool is_binding(const struct flow *flow)
 {
 	return is_spliced(flow) && is_in(IN_HANDSHAKE, flow->state);
@@ -98,7 +100,10 @@ __noinline int splice_edge(hook_context *context, __u32 at, __u32 offset)
 	return edge ? sequence_add(edge, -offset) : 0;
 }
 
-/* The client's SACK blocks name sequence numbers of the target. */
+/*
+ * Translates the client's SACK blocks, which contain sequence numbers of the target's stream. Returns the checksum
+ * delta.
+ */
 static __always_inline __u32 splice_blocks(hook_context *context, __u32 transport, __u32 offset)
 {
 	__u32 found = option_find(context, transport, OPTION_SACK), at = found >> 8, delta = 0;
@@ -106,7 +111,7 @@ static __always_inline __u32 splice_blocks(hook_context *context, __u32 transpor
 #pragma clang loop unroll(disable)
 	for (__u32 edge = 0; edge < SACK_EDGES && 2 + 4 * (edge + 1) <= (found & 0xff); edge++)
 		delta += splice_edge(context, at + 2 + 4 * edge, offset);
-	/* At an odd offset each byte is in the other half of the checksum's words (RFC 1071 section 2). */
+	/* At an odd offset, the bytes are swapped within the checksum's 16-bit words (RFC 1071 section 2). */
 	return at & 1 ? __builtin_bswap16(checksum_fold(delta)) : delta;
 }
 
@@ -130,8 +135,8 @@ __noinline int splice_packet(hook_context *context, struct packet *packet, struc
 }
 
 /*
- * A target accepts an ICMP error only if it quotes the target's own sequence number (RFC 5927 section 4.1). Returns the
- * checksum delta.
+ * Restores the target's sequence number in an ICMP error, because the target would ignore the error otherwise (RFC 5927
+ * section 4.1). Returns the checksum delta.
  */
 static __always_inline __u32 splice_quote(hook_context *context, const struct quote *quote,
 					  const struct rewrite *rewrite)

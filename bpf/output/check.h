@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Sends the health checks of direct server return along the path of clients' packets, so that a target without the VIP or the tunnel
- * fails them. The host cannot connect to the VIP, which may be its own. So a check connects to the target's own address, and its
- * packets get the VIP only here, when the kernel has chosen their MAC. The answers get the target's address back. If the VIP is of the
- * other family, the packets change their family too.
+ * Makes health checks for direct server return take the same path as clients' packets, so that a target that lacks the
+ * VIP or the tunnel fails them. A check cannot connect to the VIP, because that may be an address of this host. So it
+ * connects to the target's own address, and the destination is rewritten to the VIP here, after the kernel has chosen
+ * the target's MAC. In the answers, the VIP is rewritten back to the target's address. If the VIP is of the other
+ * address family, the packets are converted to that family too.
  */
 #ifndef WEIR_OUTPUT_CHECK_H
 #define WEIR_OUTPUT_CHECK_H
@@ -20,7 +21,10 @@ static __always_inline struct check *check_find(__be16 own_port, __be16 port)
 	return bpf_map_lookup_elem(&checks, &key);
 }
 
-/* An entry outlives its socket, for the connection's last packets. The SYN of another connection from that port ends it. */
+/*
+ * Whether a packet belongs to this health check. The check's map entry outlives its socket, so that the connection's
+ * last packets are still translated. A SYN of another connection from the same port ends the entry.
+ */
 static __always_inline bool check_owns(hook_context *context, const struct packet *packet, struct check *check)
 {
 	const struct tcphdr *tcp = tcp_header(context, packet);
@@ -72,13 +76,16 @@ static __always_inline bool check_readdress(hook_context *context, struct scratc
 						  change_family(context, &scratch->packet, rewrite);
 }
 
-/* The address from which the target sees the check. */
+/* The source address that the target sees for the health check. */
 static __always_inline const __be32 *check_client(const struct check *check)
 {
 	return check->tunnel.family && check->tunnel.family != check->family ? check->client : check->source;
 }
 
-/* Rewrites a packet that no flow has taken, if it belongs to a check. STEP_REFUSE leaves any other packet refused as it was. */
+/*
+ * Rewrites a packet that matched no flow, if it belongs to a health check. Returns STEP_REFUSE for any other packet,
+ * without changing scratch->reason.
+ */
 __noinline enum step check_translate(hook_context *context, struct scratch *scratch)
 {
 	const struct flow_key *key;

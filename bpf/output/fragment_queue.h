@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Holds fragments that have overtaken the first one, which has the ports. A BPF program cannot store a packet, so the fragment
- * circles through a veth pair of the node, whose queue limits the packet rate. When the first fragment has arrived or the time is
- * up, the fragment is injected again at its original interface. A client's segments wait in the same way until the target has
- * acknowledged the PROXY header, see proxy/handshake.h.
+ * Holds fragments that have overtaken the first fragment, which contains the ports. A BPF program cannot store a
+ * packet, so the fragment circulates through a rate-limited veth pair that the node has created. When the first
+ * fragment has arrived or the wait times out, the fragment is injected again at its original interface. A client's
+ * segments wait in the same way until the target has acknowledged the PROXY header; see proxy/handshake.h.
  *
- * That interface and the time of arrival travel in the control buffer, see mark_sent().
+ * The original interface and the arrival time are stored in the packet's control buffer; see mark_sent().
  */
 #ifndef WEIR_OUTPUT_FRAGMENT_QUEUE_H
 #define WEIR_OUTPUT_FRAGMENT_QUEUE_H
@@ -15,8 +15,8 @@
 #include "output/send.h"
 #include "packet/fragment.h"
 
-#define QUEUE_MAX_FRAGMENTS 512 /* any further ones are passed to the kernel */
-#define QUEUE_MAX_SEGMENTS 256 /* leaves room for fragments, and keeps a round below 13 ms */
+#define QUEUE_MAX_FRAGMENTS 512 /* fragments beyond this limit are passed to the kernel */
+#define QUEUE_MAX_SEGMENTS 256 /* leaves capacity for fragments, and keeps one loop below 13 ms */
 #define FRAGMENT_TIMEOUT_DIVISOR 20 /* a fragment waits for at most 1/20 of a second */
 #define SEGMENT_TIMEOUT_DIVISOR \
 	10 /* a segment waits for at most 1/10 of a second; the client retransmits it soon after */
@@ -44,12 +44,12 @@ __noinline bool queue_enter(hook_context *context, __s32 max_waiting)
 	if (!settings || !queue || !queue->interface)
 		return false;
 	/*
-	 * If no packet has looped for a second, those that are still counted were lost, for example because the pair was set
-	 * down.
+	 * Reset the count if no packet has circulated for a second. The packets that are still counted were lost, for example
+	 * because the veth pair was set down.
 	 */
 	if (queue->fragments && elapsed(queue->seen, now) > settings->hz)
 		queue->fragments = 0;
-	if (!queue->fragments) /* set before counting the packet, or another CPU would consider it lost */
+	if (!queue->fragments) /* set the time first, or another CPU would consider this packet lost */
 		queue->seen = now;
 	/* The count is negative if a packet that was considered lost has returned. */
 	if ((__s32)__sync_fetch_and_add(&queue->fragments, 1) >= max_waiting) {
@@ -62,7 +62,7 @@ __noinline bool queue_enter(hook_context *context, __s32 max_waiting)
 	return bpf_redirect(queue->interface, 0) == TC_ACT_REDIRECT;
 }
 
-/* Redirects a later fragment whose first one is not known to the queue. Returns false if it cannot wait. */
+/* Queues a later fragment whose first fragment has not arrived yet. Returns false if it cannot be queued. */
 __noinline bool fragment_hold(hook_context *context, struct packet *packet)
 {
 	if (!packet || fragment_is_given_up(packet) || !queue_enter(context, QUEUE_MAX_FRAGMENTS))
@@ -84,7 +84,7 @@ static __always_inline bool segment_must_wait(struct scratch *scratch)
 	       mode_holds_segments(&scratch->entry.flow);
 }
 
-/* Handles a packet that has circled once more: it is released, circles again, or has waited too long. */
+/* Handles a packet that has passed through the veth pair: releases it, sends it around again, or times it out. */
 static __always_inline int queue_poll(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();

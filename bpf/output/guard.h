@@ -55,8 +55,8 @@ __noinline bool has_excess_priority_tags(hook_context *context, struct packet *p
 }
 
 /*
- * Whether a packet has a target's address and passes the reverse path check, without which clients could forge it. It is a global
- * function because it needs much stack and has two callers.
+ * Whether a packet comes from a target's address and passes the reverse path check. Without that check, clients could
+ * forge the address. It is a global function because it needs a lot of stack and has two callers.
  */
 __noinline bool is_from_target_host(hook_context *context, struct packet *packet)
 {
@@ -90,7 +90,7 @@ static __always_inline void guard_note_outbound(hook_context *context, struct pa
 		bpf_map_update_elem(&invitations, &answer, &now, BPF_ANY);
 }
 
-/* Whether a packet has a pinhole. That stays open for as long as a NAT's mapping would (RFC 4787). */
+/* Whether a packet matches an open pinhole. A pinhole stays open as long as a NAT mapping would (RFC 4787). */
 static __always_inline bool is_solicited(const struct packet *packet, const struct settings *settings)
 {
 	struct flow_key key = packet->key;
@@ -121,7 +121,7 @@ static __always_inline bool is_icmp_request(hook_context *context, const struct 
 	       icmp->type == ICMP_ADDRESS_MASK;
 }
 
-/* Whether a packet that no listener takes must be dropped, because it goes from a client straight to a target. */
+/* Whether a packet that matches no listener must be dropped, because it goes from a client straight to a target. */
 __noinline bool guard_refuses(hook_context *context, struct packet *packet)
 {
 	const struct settings *settings = settings_find();

@@ -48,7 +48,10 @@ static __always_inline __u16 interface_mtu(hook_context *context, __u32 interfac
 	return mtu > 0xffff ? 0xffff : mtu;
 }
 
-/* The routing table does not look up link-local addresses. Their zone names the interface. */
+/*
+ * Sets the next hop for a link-local target. The routing table cannot resolve such an address, so the target's zone
+ * gives the interface.
+ */
 static __always_inline void hop_to_link_local(hook_context *context, __u32 index, struct hop *hop)
 {
 	const struct target *target = bpf_map_lookup_elem(&targets, &index);
@@ -87,7 +90,7 @@ static __always_inline __u8 family_after(const struct packet *packet, const stru
 /* Fills all parameters of a lookup but its addresses. */
 static __always_inline void fib_begin(struct bpf_fib_lookup *fib, const struct packet *packet, __u8 family)
 {
-	fib->tot_len = 1; /* makes the lookup report the path's MTU, and never fail for it */
+	fib->tot_len = 1; /* makes the lookup report the path MTU without ever exceeding it */
 	fib->ifindex = bond_of(packet->interface);
 	fib->family = family == FAMILY_V4 ? ADDRESS_FAMILY_INET : ADDRESS_FAMILY_INET6;
 }
@@ -103,9 +106,9 @@ static __always_inline void fib_parameters(struct bpf_fib_lookup *fib, const str
 }
 
 /*
- * The kernel looks up routes only for packets from an interface with forwarding enabled. Full NAT does not need
- * forwarding, and enabling it would expose the targets. So the node adds a dummy interface with forwarding enabled,
- * which never receives a packet.
+ * Looks up a route. The kernel does that only for packets from an interface with forwarding enabled. Full NAT does not
+ * need forwarding, and enabling it would expose the targets. So the node adds a dummy interface that has forwarding
+ * enabled but never receives a packet, and the lookup is repeated with that interface.
  */
 static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_lookup *fib)
 {
@@ -119,8 +122,9 @@ static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_loo
 }
 
 /*
- * Whether the rewrite gives a packet an address of this host as its source. The routing table also knows an address that has moved
- * here while the node's process is dead. An address without a route also counts as local.
+ * Whether the rewrite gives a packet an address of this host as its source. The routing table is checked too, because
+ * the own_addresses map misses an address that moved here while the node's process was not running. An address without
+ * a route also counts as local, because the lookup gives the same result for both.
  */
 __noinline bool is_local_source(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
@@ -158,7 +162,7 @@ static __always_inline void hop_resolve(hook_context *context, const struct pack
 	result = fib_lookup(context, &fib);
 	if (result == BPF_FIB_LKUP_RET_SUCCESS || result == BPF_FIB_LKUP_RET_NO_NEIGH)
 		hop_from_fib(context, &rewrite->hop, &fib, result == BPF_FIB_LKUP_RET_SUCCESS);
-	else if (result >= 0) /* after an error it stays HOP_UNRESOLVED */
+	else if (result >= 0) /* after an error, the hop stays HOP_UNRESOLVED */
 		hop_to_stack(&rewrite->hop, fib_failure_reason(result, &fib, family));
 }
 
@@ -172,13 +176,16 @@ __noinline int hop_lookup(hook_context *context, struct scratch *scratch)
 	return 0;
 }
 
-/* Whether the routes are the same as when the hop was looked up, and its neighbour was known. */
+/* Whether a cached hop is still valid: its neighbour was known, and the routes have not changed since the lookup. */
 static __always_inline bool hop_is_current(const struct hop *hop, const struct settings *settings)
 {
 	return hop->interface != HOP_UNRESOLVED && hop->generation == settings->generation;
 }
 
-/* The flows of a target share its hop, on each CPU, so a SYN flood pays for no lookup. */
+/*
+ * Whether a target's cached hop is valid and less than a second old. Each CPU caches one hop per target, not per flow,
+ * so a SYN flood causes no extra route lookups.
+ */
 static __always_inline bool target_hop_is_fresh(const struct target_counters *counters, const struct settings *settings,
 						__u32 now)
 {
@@ -192,13 +199,16 @@ static __always_inline void hop_leave_room(struct rewrite *rewrite)
 		rewrite->hop.mtu -= tunnel_overhead(rewrite->tunnel);
 }
 
-/* Gives the rewrite of a client's packet its hop. */
+/* Sets the next hop in the rewrite of a request. */
 static __always_inline void route_to_target(hook_context *context, struct scratch *scratch,
 					    const struct settings *settings)
 {
 	struct target_counters *counters = counters_of(scratch->rewrite.target);
 
-	/* A lookup may have failed because of the interface by which its packet arrived. */
+	/*
+	 * Reuse a failed lookup (HOP_STACK) only for the same incoming interface, because the interface may have caused the
+	 * failure.
+	 */
 	if (counters && target_hop_is_fresh(counters, settings, jiffies()) &&
 	    (counters->hop.interface != HOP_STACK || counters->hop_arrival == scratch->packet.interface)) {
 		scratch->rewrite.hop = counters->hop;
@@ -214,9 +224,11 @@ static __always_inline void route_to_target(hook_context *context, struct scratc
 }
 
 /*
- * Each client has its own route, but nearly all lead to a few routers. So a record holds only a keyed 64-bit hash of its hop, and the hops
- * are cached by that hash. A reader checks its copy against the hash, so it needs no lock: a hop that was replaced or read half-written is
- * a cache miss. The record's hash is XORed with the client's address and port, so a record that is reused misses too.
+ * A next hop as an array of words, for hashing. Each client has its own route, but nearly all routes lead to a few
+ * routers. So a flow record holds only a keyed 64-bit hash of its hop, and the hops are cached by that hash. A reader
+ * needs no lock, because it checks its copy against the hash: a hop that was replaced or half-written is a cache miss.
+ * The stored hash is XORed with the client's address and port, so a record that was reused for another client is a miss
+ * too.
  */
 union hop_words {
 	struct hop hop;
@@ -235,9 +247,12 @@ static __always_inline union hop_words *client_hop_slot(__u64 hash)
 	return bpf_map_lookup_elem(&client_hops, &index);
 }
 
-#define HOP_CHECKED_SHIFT 5 /* flow.hop_checked counts 32 jiffies */
+#define HOP_CHECKED_SHIFT 5 /* flow.hop_checked is in units of 32 jiffies */
 
-/* Copies the hop to the client of a flow with this first word. False if it must be looked up. */
+/*
+ * Copies the cached next hop towards a flow's client. word is the flow's flow_word(). Returns false if the hop must be
+ * looked up.
+ */
 static __always_inline bool client_hop_read(union hop_words *copy, const struct flow *flow, __u64 word,
 					    const struct settings *settings, __u32 now)
 {
@@ -266,7 +281,9 @@ static __always_inline void client_hop_store(struct flow *flow, __u64 word, cons
 	flow->hop_checked = jiffies() >> HOP_CHECKED_SHIFT;
 }
 
-/* Gives the rewrite of a target's packet its hop. At egress the kernel has routed it already. */
+/*
+ * Sets the next hop in the rewrite of a reply. Does nothing at egress, where the kernel has already routed the packet.
+ */
 static __always_inline void route_to_client(hook_context *context, struct scratch *scratch, struct flow *flow,
 					    __u64 word, const struct settings *settings)
 {

@@ -21,7 +21,10 @@ static __always_inline bool has_inner_vlan_tag(const struct packet *packet)
 	return packet->network != ETH_HLEN;
 }
 
-/* The stack would look for a link-local address on the incoming interface. So a packet that needs the stack is dropped. */
+/*
+ * The obstacle for a packet to a link-local target. A packet that would need the kernel's stack is dropped, because the
+ * stack would look for the target on the incoming interface.
+ */
 static __always_inline enum reason link_local_obstacle(const struct packet *packet, const struct hop *hop)
 {
 	if (exceeds_mtu(packet, hop->mtu) || has_inner_vlan_tag(packet) || packet->flags & PACKET_OPTIONS)
@@ -48,7 +51,10 @@ static __always_inline enum reason hop_obstacle(const struct packet *packet, con
 										       REASON_NONE;
 }
 
-/* The stack cannot forward a packet that has this host's address as its source, nor one that still has the VIP as its destination. */
+/*
+ * The obstacle for full NAT and direct server return, which cannot fall back to the kernel's stack. The stack does not
+ * forward a packet whose source is this host's address, or whose destination is still the VIP.
+ */
 static __always_inline enum reason obstacle_without_stack(const struct packet *packet, const struct rewrite *rewrite)
 {
 	const struct hop *hop = &rewrite->hop;
@@ -69,11 +75,10 @@ static __always_inline enum reason obstacle_without_stack(const struct packet *p
 }
 
 /*
- * Whether a reply that needs the stack enters it untranslated.
- *
- * If the stack will not forward the reply, its ICMP error must go to the target. Otherwise weir_egress translates the reply,
- * provided that it runs on the outgoing interface and no tunnel header hides the packet. If the VIP is an address of this host,
- * there is no choice: the kernel would drop a translated reply as a martian.
+ * Whether a reply that must go through the kernel's stack is passed to it untranslated. That is done in three cases. If
+ * the stack will not forward the reply, its ICMP error must go to the target and not to the VIP. If weir_egress runs on
+ * the outgoing interface and no tunnel header hides the packet, the reply is translated there. If the VIP is an address
+ * of this host, the kernel would drop a translated reply as a martian.
  */
 static __always_inline bool is_translated_at_egress(const struct packet *packet, const struct rewrite *rewrite,
 						    const struct hop *hop)

@@ -18,7 +18,10 @@
 #define ICMP_ERROR_MAX_BYTES 576 /* RFC 1812 section 4.3.2.3 */
 #define IPV6_MINIMUM_MTU 1280 /* RFC 8200 section 5 */
 #define ICMPV6_ERROR_MAX_BYTES IPV6_MINIMUM_MTU /* RFC 4443 section 2.4 (c) */
-/* ICMP errors per second and CPU, and also their burst. An RST needs no limit, because it is no larger than what it answers. */
+/*
+ * The rate limit for ICMP errors, per second and CPU, which is also the burst size. RSTs need no limit, because an RST
+ * is no larger than the packet that it answers.
+ */
 #define ANSWER_RATE 1000
 #define ICMP_PORT_UNREACHABLE 3
 #define ICMP_FRAGMENTATION_NEEDED 4
@@ -41,7 +44,7 @@ static __always_inline bool has_unicast_source(const struct packet *packet)
 	return first != 0xff && (source[0] | source[1] | source[2] | source[3]);
 }
 
-/* Excludes the packets whose answer could cause a loop or a storm of answers. */
+/* Whether a packet may be answered. False if the answer could cause a loop or a packet storm. */
 static __always_inline bool may_answer(hook_context *context, const struct packet *packet)
 {
 	return (is_udp(packet) || packet->key.protocol == IPPROTO_TCP) && !(packet->flags & PACKET_LATER_FRAGMENT) &&
@@ -210,8 +213,8 @@ struct answer_tag {
 };
 
 /*
- * Pops the outermost VLAN tag if the frame still contains one. The helpers that resize a packet need the IP header right after the
- * Ethernet header. Each pop moves the next tag from the frame to the socket buffer.
+ * Pops the outermost VLAN tag if the frame still contains one, because the helpers that resize a packet need the IP
+ * header right after the Ethernet header. Each pop moves the next tag from the frame to the socket buffer's metadata.
  */
 static __always_inline bool answer_untag(hook_context *context, struct answer_tag *popped)
 {
@@ -226,8 +229,9 @@ static __always_inline bool answer_untag(hook_context *context, struct answer_ta
 }
 
 /*
- * Resizes the packet to this length after the Ethernet header. The kernel must also forget a pending checksum offload. It does so
- * when the start of the checksummed data is cut off, so the packet first grows and then loses its front.
+ * Resizes the packet to this length after the Ethernet header, and cancels any pending checksum offload. The kernel
+ * cancels the offload only when the start of the checksummed data is cut off, so the packet is first extended and then
+ * trimmed at the front.
  */
 static __always_inline bool answer_resize(hook_context *context, __u32 length)
 {
@@ -283,8 +287,9 @@ __noinline int reset_other_endpoint(hook_context *context, struct packet *packet
 }
 
 /*
- * The MTU for "packet too big". A socket of this host sends packets of 64 kB to a local address. For a local IPv6 address, Linux
- * ignores an MTU that is not below that of the address's interface, so such a socket gets the minimum.
+ * The MTU to report in a "packet too big" error. A local socket sends packets of 64 kB to a local address. For a local
+ * IPv6 address, Linux ignores a reported MTU unless it is below the MTU of that address's interface. So a local IPv6
+ * client is told the minimum MTU.
  */
 static __always_inline __u32 reported_mtu(const struct packet *packet, const struct hop *hop)
 {

@@ -15,7 +15,10 @@ struct syn_arrival {
 	__u32 macs[3];
 };
 
-/* Builds the SYN of the flow in scratch->entry, without any data that it had. Returns its length, or 0 if its copy is gone. */
+/*
+ * Rebuilds the saved SYN of the flow in scratch->entry, without its payload. Returns its length, or 0 if the saved copy
+ * has been overwritten.
+ */
 __noinline int syn_restore(struct scratch *scratch, struct syn_arrival *arrival)
 {
 	const struct saved_syn *saved = scratch ? saved_syn_of(&scratch->entry) : NULL;
@@ -47,7 +50,7 @@ __noinline int syn_restore(struct scratch *scratch, struct syn_arrival *arrival)
 	return answer_header_length(packet) + length;
 }
 
-/* Returns the verdict for the refusal. */
+/* Replaces a target's refusal with the saved SYN, and returns the verdict. */
 __noinline int retry_syn(hook_context *context, struct scratch *scratch)
 {
 	struct syn_arrival arrival = {};

@@ -2,16 +2,17 @@
 /*
  * A reverse path check for packets that have a target's address as their source.
  *
- * Anyone can forge an address. A flood of forged SYNs, each followed by a forged SYN-ACK and ACK, would fill the flow table, and a
- * forged FIN or RST would end flows. So a target's packet changes its flow only if it arrives by the interface of the route to the
- * target. Otherwise it is only translated and sent on. This is checked for handshakes, FIN and RST, but not for data.
+ * Anyone can forge an address. A flood of forged SYNs, each followed by a forged SYN-ACK and ACK, would fill the
+ * flow table, and a forged FIN or RST would end flows. So a target's packet changes its flow only if it arrives on the
+ * interface of the route to the target. Otherwise it is only translated and forwarded. This is checked for handshakes,
+ * FIN and RST, but not for data.
  *
- * A packet with a VLAN tag belongs to another interface than the one where it arrived: a VLAN device or a bridge, to which nothing
- * is redirected. If the route to the target leads to such a device, a packet with a tag is accepted. If it leads to a port, a tag
- * proves nothing.
+ * A packet with a VLAN tag does not belong to the port on which it arrived, but to a VLAN device or a bridge on top
+ * of that port. So a tagged packet is accepted if the route to the target leads to such a device. If the route leads to
+ * a port, the tag is ignored.
  *
- * If targets and clients share an interface, this check cannot distinguish them. Then the network's edge must drop packets from
- * outside with a target's address.
+ * If targets and clients share an interface, this check cannot distinguish them. Then the network's edge must drop
+ * packets from outside with a target's address.
  */
 #ifndef WEIR_OUTPUT_REVERSE_PATH_H
 #define WEIR_OUTPUT_REVERSE_PATH_H
@@ -21,7 +22,7 @@
 /* The interface of the route to a packet's source. HOP_STACK if there is no route, HOP_UNRESOLVED if the lookup cannot tell. */
 static __always_inline __u32 route_to_source(hook_context *context, const struct packet *packet, __u32 arrival)
 {
-	/* With a length of 1, the lookup never fails for the path's MTU. */
+	/* A length of 1 keeps the lookup from failing because of the path MTU. */
 	struct bpf_fib_lookup fib = {
 		.tot_len = 1,
 		.ifindex = arrival,
@@ -37,13 +38,16 @@ static __always_inline __u32 route_to_source(hook_context *context, const struct
 	return result == BPF_FIB_LKUP_RET_SUCCESS || result == BPF_FIB_LKUP_RET_NO_NEIGH ? fib.ifindex : HOP_STACK;
 }
 
-/* Whether the packet has a VLAN tag, and the expected interface is a device on top of others, which may receive it. */
+/*
+ * Whether the packet has a VLAN tag and the expected interface is a stacked device, such as a VLAN device or a bridge,
+ * that could receive it.
+ */
 static __always_inline bool may_be_tagged(const struct packet *packet, __u32 expected)
 {
 	return packet->flags & PACKET_VLAN && !packet->egress && interface_has(expected, LINK_STACKED);
 }
 
-/* Whether a packet passes the check for the target with this index. A failure is counted. */
+/* Whether a packet passes the reverse path check for the target with this index. A failure is counted. */
 __noinline bool is_from_target(hook_context *context, struct packet *packet, __u32 index)
 {
 	const struct settings *settings = settings_find();

@@ -31,8 +31,9 @@ __noinline int bytes_sum(hook_context *context, __u32 from, __u32 length)
 }
 
 /*
- * Copied bytes leave with a new checksum, so the target could not notice damage. A fragment's checksum cannot be verified. The check
- * is also skipped if the NIC has verified the checksum, or if it is partial because of checksum offload.
+ * Whether a segment's TCP checksum is valid. This must be checked before its bytes are copied, because the copy gets a
+ * new checksum that would hide any corruption from the target. The check is skipped for fragments, for checksums that
+ * the NIC has verified, and for partial checksums (checksum offload).
  */
 __noinline bool has_valid_checksum(hook_context *context, struct packet *packet)
 {

@@ -8,7 +8,10 @@
 /* The delta for decrementing the TTL of IPv4. */
 #define TTL_DELTA ((__u16)~bpf_htons(0x0100))
 
-/* The delta for decrementing the hop limit of IPv6. Only a NIC's checksum of the whole packet covers that. */
+/*
+ * The checksum delta for decrementing the IPv6 hop limit. IPv6 has no header checksum, so this applies only to the
+ * NIC's checksum of the whole packet (CHECKSUM_COMPLETE).
+ */
 #define HOP_LIMIT_DELTA ((__u16)~bpf_htons(0x0001))
 
 static __always_inline __u16 checksum_fold(__u64 sum)

@@ -23,9 +23,10 @@ static __always_inline bool is_x86(void)
 }
 
 /*
- * Returns the pointer, so that loads through it happen after the loads that the value came from. x86 keeps loads in order.
- * arm64 does so only if the address of the later one depends on the result of the earlier one. Call it before the value is
- * compared: after a comparison, the compiler may use the other operand instead.
+ * Returns the pointer, and orders loads through it after the load that produced the value. x86 always keeps loads in
+ * order. arm64 does so only if the later load's address depends on the earlier load's result, so this creates such a
+ * dependency. Call it before comparing the value, because afterwards the compiler may substitute the other operand and
+ * lose the dependency.
  */
 static __always_inline void *load_after(__u64 value, const void *pointer)
 {
@@ -37,7 +38,7 @@ static __always_inline void *load_after(__u64 value, const void *pointer)
 	return (void *)pointer;
 }
 
-/* The kernel inlines this as one load. */
+/* The current time in jiffies. The kernel inlines the helper as a single load. */
 static __always_inline __u32 jiffies(void)
 {
 	return bpf_jiffies64();
@@ -68,7 +69,10 @@ static __always_inline __u32 branchless_min(__u32 one, __u32 other)
 	return other + (difference & sign);
 }
 
-/* The minimum with a constant, in a form whose bound every verifier sees. The compiler would compare a copy of the register. */
+/*
+ * The minimum of a number and a constant. It is written in assembly because the compiler might compare a copy of the
+ * register, and some verifiers would then not see the bound.
+ */
 #define at_most(number, most)                                                             \
 	({                                                                                \
 		__u64 bounded = (number);                                                 \

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Only the first fragment of a datagram has the ports, so they are stored for the later fragments. This is done for all
- * datagrams, even those that are not ours. So an unknown fragment has either overtaken the first fragment, or the first
- * took another path.
+ * Only the first fragment of a datagram contains the ports, so they are stored for the later fragments. This is done
+ * for all datagrams, even those that are not ours. So if a fragment has no stored ports, it has overtaken the first
+ * fragment, or the first fragment took another path.
  */
 #ifndef WEIR_PACKET_FRAGMENT_H
 #define WEIR_PACKET_FRAGMENT_H
@@ -26,7 +26,10 @@ static __always_inline struct fragment_key fragment_key_of(const struct packet *
 	return key;
 }
 
-/* This and the other global functions here keep the large key off the stack of their callers. */
+/*
+ * Stores the ports of a first fragment. The functions here are not inlined, to keep the large key off their callers'
+ * stacks.
+ */
 __noinline int fragment_store_ports(struct packet *packet)
 {
 	struct fragment fragment = { .seen = jiffies() };
@@ -42,7 +45,10 @@ __noinline int fragment_store_ports(struct packet *packet)
 	return 0;
 }
 
-/* Notes that the first fragment did not arrive in time, so that the others do not wait for it. Port 0 marks that. */
+/*
+ * Records that the first fragment did not arrive in time, by storing port 0, so that the other fragments do not wait
+ * for it.
+ */
 static __always_inline void fragment_give_up(struct packet *packet)
 {
 	packet->key.source_port = 0;

@@ -100,7 +100,7 @@ static __always_inline enum reason parse_quote(hook_context *context, const stru
 		return REASON_TRUNCATED;
 	quote->key.source_port = ports->dest;
 	quote->key.destination_port = ports->source;
-	/* An error is sent to the source of the quoted packet. Otherwise it is forged. */
+	/* A real error is addressed to the source of the quoted packet, so any other is forged. */
 	return same_address(quote->key.destination, packet->key.destination) ? REASON_NONE : REASON_ICMP_UNMATCHED;
 }
 
@@ -144,15 +144,16 @@ static __always_inline bool icmp_fix_checksum(hook_context *context, const struc
 }
 
 /*
- * Rewrites the quoted packet, and returns the delta for the ICMP checksum; -1 if it fails. The quoted packet travelled in the
- * other direction, so its ends are swapped. mode_delta covers what the flow's mode has changed in the quoted transport header.
+ * Rewrites the quoted packet, and returns the delta for the ICMP checksum, or -1 on failure. The quoted packet
+ * travelled in the opposite direction, so the rewrite's source and destination are swapped. mode_delta is the checksum
+ * delta of the changes that the flow's mode has made to the quoted transport header.
  */
 static __always_inline int quote_rewrite(hook_context *context, const struct packet *packet, const struct quote *quote,
 					 const struct rewrite *rewrite, __u32 mode_delta)
 {
 	__u32 header_delta = rewrite_port_delta(rewrite) + mode_delta;
 	__u32 transport_delta = rewrite_address_delta(rewrite) + header_delta;
-	/* In an IPv4 quote, the addresses and the header's checksum cancel out. */
+	/* In an IPv4 quote, the change of the header checksum cancels out the change of the addresses. */
 	__u32 delta = packet->family == FAMILY_V6 ? transport_delta : header_delta;
 
 	if (!rewrite_network(context, packet->family, quote->network, &rewrite->destination, &rewrite->source, false) ||

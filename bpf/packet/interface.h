@@ -13,7 +13,10 @@ static __always_inline bool interface_has(__u32 interface, enum link_flag flag)
 	return link && link->flags & flag;
 }
 
-/* Whether an interface may be a member of a bond or may strip VLAN tags. This filter saves all others a lookup. */
+/*
+ * Whether an interface may be a bond member or may strip VLAN tags. This bitmap test saves a map lookup for all other
+ * interfaces.
+ */
 static __always_inline bool is_special_in(const struct settings *settings, __u32 interface)
 {
 	return settings->special_interfaces >> (interface & 31) & 1;
@@ -63,7 +66,7 @@ static __always_inline bool is_target_host(__u8 family, const __be32 *address)
 
 __noinline bool is_local_mac(__u64 mac_key)
 {
-	__u64 key = mac_key; /* kernels before 6.2 take no map key from a global function's argument */
+	__u64 key = mac_key; /* before Linux 6.2, a global function's argument cannot be a map key */
 
 	return bpf_map_lookup_elem(&local_macs, &key) != NULL;
 }

@@ -11,12 +11,12 @@
 
 /* The fields of an IP header other than its addresses. */
 struct ip_fields {
-	__u32 label; /* IPv6 */
+	__u32 label; /* the flow label; IPv6 only */
 	__u16 payload_length;
 	__u8 protocol;
-	__u8 traffic_class; /* or type of service */
-	bool may_fragment; /* IPv4 */
-	__be16 identification; /* with may_fragment */
+	__u8 traffic_class; /* the IPv6 traffic class, or the IPv4 type of service */
+	bool may_fragment; /* IPv4 only */
+	__be16 identification; /* used only if may_fragment is set */
 };
 
 static __always_inline bool ipv4_write(hook_context *context, const struct ip_fields *fields, __be32 from, __be32 to)
@@ -60,7 +60,10 @@ static __always_inline bool ipv6_write(hook_context *context, const struct ip_fi
 	return true;
 }
 
-/* Writes the header and the EtherType, over bytes that count as zero in a CHECKSUM_COMPLETE sum. False: the packet must not leave. */
+/*
+ * Writes the IP header and the EtherType. The overwritten bytes must count as zero in a CHECKSUM_COMPLETE sum. Returns
+ * false if the packet must be dropped.
+ */
 static __always_inline bool ip_write(hook_context *context, __u8 family, const struct ip_fields *fields,
 				     const __be32 *from, const __be32 *to)
 {

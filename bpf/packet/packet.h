@@ -27,14 +27,14 @@ enum packet_flag {
 	PACKET_OPTIONS = 2,
 	PACKET_FIRST_FRAGMENT = 4,
 	PACKET_LATER_FRAGMENT = 8, /* has no ports of its own */
-	PACKET_DONT_FRAGMENT = 32, /* must not be fragmented on its way: IPv6, or IPv4 with DF */
+	PACKET_DONT_FRAGMENT = 32, /* must not be fragmented in transit: IPv6, or IPv4 with DF */
 	PACKET_GSO = 16, /* will be cut into segments with packet.gso_size bytes of payload */
-	PACKET_MULTI_BUFFER = 128, /* lies in several buffers */
+	PACKET_MULTI_BUFFER = 128, /* spans several buffers */
 };
 
 /*
- * Loads context->data or context->data_end. The kernel turns these 32-bit fields into pointers, so the compiler must not see a number
- * that it could copy by a 32-bit move.
+ * Loads context->data or context->data_end. These fields are declared as 32-bit integers, but the kernel turns them
+ * into 64-bit pointers. The load is written in assembly, or the compiler might copy the value with a 32-bit move.
  */
 #define packet_pointer(context, field)                                                          \
 	({                                                                                      \
@@ -65,7 +65,10 @@ static __always_inline bool same_address(const __be32 *left, const __be32 *right
 	return left[0] == right[0] && left[1] == right[1] && left[2] == right[2] && left[3] == right[3];
 }
 
-/* fe80::/10 exists on every link, so such an address cannot be routed without an interface (RFC 4291 section 2.5.6). */
+/*
+ * Whether an address is in fe80::/10. That prefix exists on every link, so such an address cannot be routed without an
+ * interface (RFC 4291 section 2.5.6).
+ */
 static __always_inline bool address_is_link_local(__u8 family, const __be32 *address)
 {
 	return family == FAMILY_V6 && (bpf_ntohl(address[0]) & 0xffc00000) == 0xfe800000;

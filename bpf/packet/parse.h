@@ -143,7 +143,7 @@ static __always_inline int parse_extension(struct packet *packet, struct cursor 
 		return protocol == IPPROTO_AH ? -REASON_EXTENSION_HEADER : -REASON_PROTOCOL;
 	if ((void *)(extension + 1) > cursor->end)
 		return -REASON_TRUNCATED;
-	/* While segments are left, the destination address is not the final one. */
+	/* If the routing header has segments left, the destination address is not the final one. */
 	if (protocol == IPPROTO_ROUTING && extension->data[1] != 0)
 		return -REASON_EXTENSION_HEADER;
 	if (protocol == IPPROTO_HOPOPTS)
@@ -220,7 +220,7 @@ __noinline enum reason parse_any(hook_context *context, struct packet *packet)
 	packet->transport = cursor.at - (void *)ethernet;
 	if (packet->transport + sizeof(struct tcphdr) > HEADERS_MAX)
 		return REASON_EXTENSION_HEADER;
-	/* hook_length() may call a helper, so it is asked only if the packet does not end in the first buffer. */
+	/* hook_length() may call a helper, so use it only if the packet extends beyond the first buffer. */
 	if ((void *)ethernet + packet->network + packet->bytes > cursor.end &&
 	    packet->network + packet->bytes > hook_length(context))
 		return REASON_TRUNCATED;
@@ -246,7 +246,7 @@ static __always_inline bool parse_plain_ipv4(struct packet *packet, const struct
 
 static __always_inline bool parse_plain_ipv6(struct packet *packet, const struct ipv6hdr *ip)
 {
-	/* ::/32 contains the loopback address, and no address of a real host. */
+	/* Leave ::/32 to parse_any(). It contains the loopback address, but no address of a real host. */
 	if (ip->version != 6 || !ip->saddr.in6_u.u6_addr32[0] || !ip->daddr.in6_u.u6_addr32[0])
 		return false;
 	packet->family = FAMILY_V6;
@@ -310,7 +310,10 @@ static __always_inline bool parse_plain(hook_context *context, struct packet *pa
 	       (parse_plain_family(context, packet, FAMILY_V4) || parse_plain_family(context, packet, FAMILY_V6));
 }
 
-/* Parses any packet. The caller has set its interface, egress and the hook's flags, and has zeroed the rest. */
+/*
+ * Parses any packet. The caller must have set packet->interface, packet->egress and the hook's flags, and zeroed the
+ * other fields.
+ */
 static __always_inline enum reason parse(hook_context *context, struct packet *packet)
 {
 	return parse_plain(context, packet) ? REASON_NONE : parse_any(context, packet);

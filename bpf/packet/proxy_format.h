@@ -56,7 +56,10 @@ static __always_inline __u32 elided_groups(const __be16 *groups)
 	return length < 2 ? 0 : (starts & -starts) * ((1 << length) - 1);
 }
 
-/* Appends the group with this index. A run of elided groups leaves one colon, and the next group or the end of the address adds the other. */
+/*
+ * Appends one 16-bit group of an IPv6 address. A run of elided groups writes the first colon of "::". The second colon
+ * is the next group's separator, or is written here if the run ends the address.
+ */
 static __always_inline __u32 append_group(struct answer *answer, __u32 at, __u32 index, __u32 group, __u32 elided)
 {
 	if (!(elided >> index & 1))
@@ -88,7 +91,10 @@ __noinline int append_address(__u32 at, struct flow_entry *entry, bool is_vip)
 	return at;
 }
 
-/* The text is written as integer constants, because a string literal would need one more map. */
+/*
+ * Appends a version 1 header. The text is written as integer constants, because a string literal would need an extra
+ * map for read-only data.
+ */
 static __always_inline __u32 append_v1(struct answer *answer, __u32 at, struct flow_entry *entry)
 {
 	at = append(answer, at, &(__be64){ bpf_cpu_to_be64(0x50524f5859205443) }, 8); /* "PROXY TC" */

@@ -5,7 +5,10 @@
 
 #include "packet/checksum.h"
 
-/* Sets the rewrite of one end. words is the address length, and must be a compile-time constant. */
+/*
+ * Sets the new address and port of a packet's source or destination. words is the address length in 32-bit words, and
+ * must be a compile-time constant.
+ */
 static __always_inline void end_rewrite_set(struct end_rewrite *end, int words, const __be32 *old_address,
 					    __be16 old_port, const __be32 *address, __be16 port)
 {
@@ -102,14 +105,15 @@ static __always_inline bool rewrite_macs(hook_context *context, const struct hop
 
 	if (!ethernet)
 		return false;
-	/* As members of a packed header, the MACs would be copied byte by byte. */
+	/* Copy both MACs as words, because the members of a packed header would be copied byte by byte. */
 	__builtin_memcpy((__u32 *)ethernet, (const __u32 *)hop->destination_mac, 2 * ETH_ALEN);
 	return true;
 }
 
 /*
- * Rewrites addresses, ports and checksums, and with a hop also the MACs and the TTL, as a router does. mode_delta covers what the flow's mode has
- * changed in the transport header. Returns false if the packet must not leave, which cannot happen to one that was parsed.
+ * Rewrites addresses, ports and checksums. If hop is not NULL, also writes the MACs and decrements the TTL, as a router
+ * does. mode_delta is the checksum delta of the changes that the flow's mode has made to the transport header. Returns
+ * false if the packet must be dropped, which cannot happen if it was parsed successfully.
  */
 static __always_inline bool rewrite_packet(hook_context *context, const struct packet *packet,
 					   const struct rewrite *rewrite, const struct hop *hop, __u32 mode_delta)

@@ -16,7 +16,7 @@ enum option_kind {
 	OPTION_SACK = 5,
 	OPTION_TIMESTAMPS = 8,
 	OPTION_FAST_OPEN = 34,
-	OPTION_EXPERIMENT = 254, /* Fast Open, before it had a number */
+	OPTION_EXPERIMENT = 254, /* used by Fast Open before it was assigned kind 34 */
 };
 
 /*
@@ -36,7 +36,7 @@ __noinline int option_next(hook_context *context, __u32 at, __u32 end, __u32 kin
 	return option[0] == kind ? -(at + option[1]) : at + option[1];
 }
 
-/* Finds an option. Returns its offset in the packet << 8 | its length, or 0 if the header has none of this kind. */
+/* Finds an option. Returns (offset in the packet << 8) | length, or 0 if the header has no option of this kind. */
 __noinline int option_find(hook_context *context, __u32 transport, __u32 kind)
 {
 	const struct tcphdr *tcp = packet_at(context, at_most(transport, HEADERS_MAX), sizeof(*tcp));

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Wraps a packet of either family into an outer header of either: directly (RFC 2003, RFC 2473, RFC 4213), or by GUE. That is its
- * variant 1, in which the packet follows the UDP header (draft-ietf-intarea-gue-09 section 4). The UDP checksum is 0, as
- * RFC 6935 allows for tunnels also in IPv6: the inner packet has its own.
+ * Encapsulates an IPv4 or IPv6 packet in an outer IPv4 or IPv6 header, either directly (RFC 2003, RFC 2473, RFC 4213)
+ * or with GUE variant 1, in which the packet follows the UDP header (draft-ietf-intarea-gue-09 section 4). The UDP
+ * checksum is 0, because the inner packet has its own checksum. RFC 6935 allows that for tunnels over IPv6 too.
  *
- * The UDP source port and the flow label differ from flow to flow, so that routers and the target's NIC can spread them.
+ * The UDP source port and the flow label differ per flow, so that routers and the target's NIC can spread the flows
+ * over paths and queues.
  */
 #ifndef WEIR_PACKET_TUNNEL_H
 #define WEIR_PACKET_TUNNEL_H
@@ -14,7 +15,7 @@
 
 #define DYNAMIC_PORTS 0xc000
 
-/* Twenty bits, each of which depends on the whole of a client's address and port. */
+/* A 20-bit hash of a client's address and port. */
 static __always_inline __u32 tunnel_entropy(__be32 client, __be16 client_port)
 {
 	return hash_mix(0, (__u64)client << 16 | client_port) >> 44;
@@ -33,7 +34,7 @@ static __always_inline bool tunnel_inherit(hook_context *context, const struct p
 	outer->may_fragment = v4 && !(inner->frag_off & IPV4_DONT_FRAGMENT);
 	outer->payload_length = packet->bytes;
 	outer->label = tunnel_entropy(address_word(packet->key.source), packet->key.source_port);
-	/* All clients share the outer addresses, so their identifications must not simply be copied. */
+	/* Mix the flow's hash into the IP ID. All clients share the outer addresses, so copied IDs could collide. */
 	outer->identification = outer->label + inner->id + inner->frag_off;
 	return true;
 }
@@ -55,7 +56,10 @@ static __always_inline bool gue_write(hook_context *context, struct tunnel tunne
 	return true;
 }
 
-/* The frame must have no VLAN tag. At XDP it has no MACs afterwards. Returns false if the packet must not leave. */
+/*
+ * Encapsulates a packet, whose frame must have no VLAN tag. At XDP, the caller must write the MACs afterwards. Returns
+ * false if the packet must be dropped.
+ */
 static __always_inline bool tunnel_wrap(hook_context *context, const struct packet *packet, struct tunnel tunnel,
 					const __be32 *from, const __be32 *to)
 {

@@ -1,17 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The step of balance() for a flow whose PROXY header is not acknowledged yet, see mode/proxy_protocol.h. It runs only at TC, because
- * one packet may have to become two.
+ * The step of balance() for a flow whose PROXY header is not acknowledged yet; see mode/proxy_protocol.h. It runs only
+ * at TC, because one packet may have to become two.
  *
- * The client's first packet after the SYN-ACK becomes the header, so a target that sends first does not wait. No timer is needed to
- * repeat the header: without it, the target repeats its SYN-ACK or the client its data, and each makes the client send a packet.
+ * The client's first packet after the SYN-ACK is replaced with the header, so a target that speaks first does not
+ * have to wait. The header needs no retransmission timer. If it is lost, the target retransmits its SYN-ACK or the
+ * client its data, so the client sends another packet, which is replaced with the header again.
  *
- * Until the target has acknowledged the header, no data passes without it. A busy target may have dropped the header, and if it uses SYN
- * cookies, it resets a connection that begins with any other segment. So the client's first bytes travel with a copy of the header
- * if they fit. Other segments wait in output/fragment_queue.h, which saves the client a retransmission timeout.
+ * Until the target has acknowledged the header, no data is forwarded without it. A busy target may have dropped the
+ * header, and if it uses SYN cookies, it resets a connection that begins with any other segment. So the client's first
+ * bytes are sent with a copy of the header if they fit. Other segments wait in output/fragment_queue.h, which saves the
+ * client a retransmission timeout.
  *
- * The target trusts the header, so no byte of a client may ever take its place. Nothing but a SYN without data and an RST passes
- * before the header, and such a listener picks no connection up. mode/proxy_guard.h has the rules for the time after the header.
+ * The target trusts the header, so a client's bytes must never take its place. Therefore only RSTs and SYNs without
+ * data are forwarded before the header, and a listener with the PROXY protocol adopts no connections mid-stream.
+ * mode/proxy_guard.h protects the flow after the header has been delivered.
  */
 #ifndef WEIR_PROXY_HANDSHAKE_H
 #define WEIR_PROXY_HANDSHAKE_H
@@ -19,16 +22,22 @@
 #include "output/reverse_path.h"
 #include "proxy/segment.h"
 
-#define HEADERS_A_SECOND 10 /* at most, for one flow; a client repeats its data after 200 ms at the earliest */
+#define HEADERS_A_SECOND 10 /* rate limit per flow; a client retransmits after 200 ms at the earliest */
 
-/* Lets a packet that precedes the header pass, with its numbers shifted by the header's length. */
+/*
+ * Forwards a packet that precedes the PROXY header, with its sequence or acknowledgment number shifted by the header's
+ * length.
+ */
 static __always_inline enum step pass_shifted(struct scratch *scratch)
 {
 	scratch->rewrite.header_shift = header_length(&scratch->entry);
 	return STEP_TRANSLATE;
 }
 
-/* Whether a client's packet acknowledges exactly the SYN-ACK that passed. For a spliced flow, the binding program has checked that. */
+/*
+ * Whether a client's packet acknowledges exactly the SYN-ACK that was forwarded. For a spliced flow, weir_hello has
+ * already checked that.
+ */
 static __always_inline bool completes_handshake(const struct tcphdr *tcp, const struct flow *flow)
 {
 	return flow->state == FLOW_SYN_RECEIVED && tcp->ack && !tcp->syn &&
@@ -51,7 +60,10 @@ static __always_inline enum reason note_header_sent(struct flow_entry *entry)
 	return REASON_NONE;
 }
 
-/* Handles a packet that acknowledges the SYN-ACK. has_data: it has bytes or a FIN that the client would have to retransmit. */
+/*
+ * Sends the PROXY header in place of a packet that acknowledges the SYN-ACK, or holds the packet back. has_data is true
+ * if the packet has bytes or a FIN that the client would have to retransmit.
+ */
 static __always_inline enum step send_header_or_wait(hook_context *context, struct scratch *scratch, bool has_data,
 						     const struct settings *settings)
 {
@@ -104,8 +116,8 @@ __noinline enum step track_request_before_header(hook_context *context, struct s
 }
 
 /*
- * A target that accepts a SYN has forgotten all earlier connections of these ports. Their flows must end, because they
- * would forward data without a header.
+ * Ends an earlier flow with the same addresses and ports, because it would forward data without a PROXY header. The
+ * target has just accepted a new SYN, so it has forgotten the earlier connection.
  */
 static __always_inline void end_earlier_flows(struct scratch *scratch)
 {
@@ -145,14 +157,17 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 	if (flags & TCP_RST) {
 		note_refusal(entry);
 	} else if (flags == (TCP_SYN | TCP_ACK) && !is_spliced(&entry->flow)) {
-		end_earlier_flows(scratch); /* also if it answers a SYN that the client has replaced since */
+		end_earlier_flows(scratch); /* even if the SYN-ACK answers an older SYN of the client */
 		if (acknowledgment + scratch->rewrite.header_shift == first_sequence(&entry->flow))
 			note_syn_ack(context, &scratch->packet, entry);
 	}
 	return STEP_TRANSLATE;
 }
 
-/* A client's later fragments are dropped, because they could complete a first fragment that an earlier flow has forwarded. */
+/*
+ * Handles a packet of a flow whose PROXY header is pending. A client's later fragments are dropped, because at the
+ * target they could complete a datagram whose first fragment an earlier flow has forwarded.
+ */
 static __always_inline enum step hook_track_header(hook_context *context, struct scratch *scratch, bool egress)
 {
 	const bool is_later_fragment = scratch->packet.flags & PACKET_LATER_FRAGMENT;

@@ -7,7 +7,7 @@
 #include "output/valid_checksum.h"
 
 #define TCP_HEADER_MAX 60
-#define COMBINED_MAX_BYTES 1280 /* of an IP packet with the header and data; it needs no path MTU discovery */
+#define COMBINED_MAX_BYTES 1280 /* largest IP packet with PROXY header and data; needs no path MTU discovery */
 
 /* answer_ip_header() addresses the packet to the sender. This swaps the addresses back, so that it travels as a request. */
 static __always_inline void answer_turn_around(struct answer *answer, const struct packet *packet)
@@ -24,7 +24,10 @@ static __always_inline void answer_turn_around(struct answer *answer, const stru
 	}
 }
 
-/* How many bytes of the client's packet can travel with the header: all or none. A FIN waits, because only a confirmed flow tracks it. */
+/*
+ * How many of the packet's payload bytes can be sent together with the PROXY header: all or none. A packet with a FIN
+ * must wait, because only a confirmed flow tracks FINs.
+ */
 __noinline int combinable_bytes(hook_context *context, struct scratch *scratch)
 {
 	const struct tcphdr *tcp = scratch ? tcp_header(context, &scratch->packet) : NULL;
@@ -57,8 +60,8 @@ __noinline bool append_data(hook_context *context, struct packet *packet, __u32 
 }
 
 /*
- * Builds the header's segment, with the window, the options and this many bytes of the client's packet. Returns its length, or 0 if
- * that fails.
+ * Builds the segment that contains the PROXY header. The window, the TCP options and the given number of payload bytes
+ * are copied from the client's packet. Returns the segment's length, or 0 on failure.
  */
 __noinline int header_segment_build(hook_context *context, struct scratch *scratch, __u32 bytes)
 {

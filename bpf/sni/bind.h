@@ -20,7 +20,7 @@
  * The SYN goes through balance() like a client's own, so weights, limits and circuit breakers apply. At DONE the flow is confirmed and
  * spliced, see mode/splice.h, and its packets no longer come here.
  *
- * bind() in weir_hello.bpf.c calls the steps. bind_client.h has those for clients' packets, and bind_target.h those for targets'.
+ * bind() in weir_hello.bpf.c calls the steps. The steps for clients' packets are in bind_client.h, the others in bind_target.h.
  */
 #ifndef WEIR_SNI_BIND_H
 #define WEIR_SNI_BIND_H
@@ -49,9 +49,9 @@ enum bind_step {
 	BIND_BALANCE, /* the packet goes through balance() */
 };
 
-#define READING_SECONDS 10 /* from the handshake to the name, at least */
-#define REMAINDER_SECONDS 7 /* for the rest of a hello that begins at the last moment */
-#define REPLAYS_A_SECOND 5 /* at first; 200 ms is also Linux's shortest retransmission timeout */
+#define READING_SECONDS 10 /* minimum time allowed from the handshake to the server name */
+#define REMAINDER_SECONDS 7 /* extra time to finish a hello that begins just before the timeout */
+#define REPLAYS_A_SECOND 5 /* initial retransmission rate; 200 ms is also Linux's minimum RTO */
 
 static __always_inline enum bind_step bind_drop(struct hello_scratch *binding, enum reason reason)
 {
@@ -84,7 +84,9 @@ static __always_inline struct hello *current_hello(const struct hello_scratch *b
 	return binding ? hello_at(binding->hash, binding->way) : NULL;
 }
 
-/* Jiffies from the handshake until a client that has begun its hello must have sent the name. */
+/*
+ * The time, in jiffies after the handshake, by which a client that has begun its hello must have sent the server name.
+ */
 static __always_inline __u32 reading_timeout(const struct hello *hello, const struct settings *settings)
 {
 	__u32 timeout = hello->timeout + REMAINDER_SECONDS * settings->hz, least = READING_SECONDS * settings->hz;
@@ -113,7 +115,10 @@ static __always_inline void hello_back_off(struct hello *hello, __u32 initial, c
 	hello_set_timer(hello, now + min_u32(initial << min_u32(hello->tries++, 6), left));
 }
 
-/* Ends the confirmed flow that has the entry's addresses and ports. The cookie has proven that its client has a new connection. */
+/*
+ * Ends the confirmed flow that has the entry's addresses and ports. This is safe because the valid cookie shows that
+ * the client has opened a new connection.
+ */
 static __always_inline void end_previous_flow(struct hello *hello, struct flow_entry *entry)
 {
 	int id = flow_find(entry, DIRECTION_FORWARD, CONFIRMED);

@@ -32,8 +32,9 @@ __noinline bool is_duplicate_syn(struct hello_scratch *binding)
 }
 
 /*
- * A SYN may be forged, so it does not end an existing flow with the same addresses and ports. It flags that flow
- * instead, whose packets then come to this program until one has the cookie or shows that the old connection continues.
+ * Sets FLOW_REOPENING on an existing flow with the SYN's addresses and ports. The flow is not ended, because the SYN
+ * may be forged. The flag sends the flow's packets to this program until one of them has a valid cookie or shows that
+ * the old connection continues.
  */
 static __always_inline void flag_reopening(struct flow_entry *entry, struct hello_scratch *binding)
 {
@@ -82,7 +83,10 @@ __noinline enum bind_step answer_syn(hook_context *context, struct scratch *scra
 	return bind_answer(binding, REASON_SYN_ANSWERED);
 }
 
-/* Acknowledges the bytes that have come without a gap. From then on, this host must deliver them. */
+/*
+ * Acknowledges the contiguous bytes received so far. The client will not retransmit them, so this host must deliver
+ * them to the target.
+ */
 static __always_inline enum bind_step acknowledge(struct hello *hello, struct hello_scratch *binding)
 {
 	__u32 room = HELLO_ROOM - hello->spans[0].to;
@@ -113,8 +117,8 @@ static __always_inline bool is_keepalive(const struct hello *hello, const struct
 }
 
 /*
- * Whether a segment of another connection is dropped. Once the target has answered, only an RST is dropped, because it
- * would end the flow.
+ * Whether to drop a segment that has the hello's addresses and ports but belongs to another connection. Once the target
+ * has answered, only an RST is dropped, because it would end the new flow.
  */
 static __always_inline bool blocks_foreign(const struct hello *hello, const struct segment *segment)
 {
@@ -124,11 +128,14 @@ static __always_inline bool blocks_foreign(const struct hello *hello, const stru
 /* The result of the cookie check for a segment that belongs to no hello. */
 enum cookie_match {
 	COOKIE_NONE,
-	COOKIE_FIRST_SEGMENT, /* it begins a connection */
-	COOKIE_LATER_SEGMENT, /* it may have overtaken the first, but that is too weak a proof to buffer it */
+	COOKIE_FIRST_SEGMENT, /* the first segment of a new connection */
+	COOKIE_LATER_SEGMENT, /* may have overtaken the first segment; too easy to forge to be buffered */
 };
 
-/* Whether a flow's target may have closed its socket. It would answer the next connection's segment with an RST. */
+/*
+ * Whether a flow's target may have closed its socket, and would therefore answer a segment of the client's next
+ * connection with an RST.
+ */
 static __always_inline bool target_may_have_closed(const struct flow *flow)
 {
 	return flow->state == FLOW_CLOSING || flow->state == FLOW_GUEST_CLOSING || flow->flags & FLOW_RESET;
@@ -147,11 +154,11 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 	id = flow_find(&scratch->entry, DIRECTION_FORWARD,
 		       offset ? CONFIRMED | HALF_OPEN | SHADOWED : CONFIRMED | GUESTS);
 	flow = id < 0 ? NULL : flow_at(id);
-	if (!offset) /* if no SYN has come since a spliced flow began, this is that flow's own cookie */
+	if (!offset) /* without a new SYN (FLOW_REOPENING), the cookie belongs to the existing spliced flow */
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
 	/*
-	 * The old connection continues, unless it has begun to close: then its last packets may still follow the next
-	 * connection's SYN.
+	 * A segment without a valid cookie shows that the old connection continues, so clear FLOW_REOPENING. Keep the flag if
+	 * the flow has begun to close, because its last packets may arrive after the next connection's SYN.
 	 */
 	if (flow && flow->flags == FLOW_REOPENING && offset > HELLO_ROOM)
 		flow_change(id, flow_word(&scratch->entry.flow), ON_REOPENING_ENDED, 0);
@@ -160,7 +167,7 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 	return offset <= HELLO_ROOM ? COOKIE_LATER_SEGMENT : COOKIE_NONE;
 }
 
-/* Finds the connection of any segment but a SYN. */
+/* Finds the hello or flow for a client's segment other than a SYN, and returns the next step. */
 __noinline enum bind_step match_client(struct scratch *scratch, struct hello_scratch *binding)
 {
 	struct hello *hello = current_hello(binding);
@@ -225,7 +232,9 @@ __noinline enum bind_step open_hello(hook_context *context, struct scratch *scra
 	hello_set_timer(hello, hello->since + hello->timeout);
 	end_previous_flow(hello, &scratch->entry);
 	remove_previous_records(hello, &scratch->entry);
-	/* Only a packet without IP options can be rewritten into any segment. */
+	/*
+	 * Start the timer packet only from a packet without IP options, because only that can be rewritten into any segment.
+	 */
 	if (packet->transport == packet->network + answer_header_length(packet))
 		tick_start(context, settings);
 	return BIND_RECEIVE;
@@ -260,7 +269,9 @@ static __always_inline enum bind_step read_hello(struct hello *hello, struct hel
 	return BIND_CONNECT;
 }
 
-/* Buffers a segment of a hello's client. It also runs the hello's timer, for which the tick sends empty segments. */
+/*
+ * Buffers a client's segment, and handles the hello's timeouts. sni/tick.h triggers those by injecting empty segments.
+ */
 __noinline enum bind_step receive_segment(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {
 	const struct settings *settings = settings_find();
@@ -296,7 +307,10 @@ __noinline enum bind_step receive_segment(hook_context *context, struct scratch 
 	return BIND_REPLAY;
 }
 
-/* Rewrites the packet into the client's SYN. Each try looks the route up again, because it may have changed. */
+/*
+ * Rewrites the packet into the client's SYN to the target. Each attempt looks up the SNI route again, because the route
+ * may have changed.
+ */
 __noinline enum bind_step connect_target(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {
 	const struct settings *settings = settings_find();
@@ -319,7 +333,7 @@ __noinline enum bind_step connect_target(hook_context *context, struct scratch *
 		.sequence = hello->first - 1,
 		.flags = TCP_SYN,
 		.window = min_u32(hello->window << (scale == NO_SCALE ? 0 : scale), 0xffff),
-		.mss = hello->client_mss ?: cookie_mss(hello->cookie), /* it is 0 after an upgrade */
+		.mss = hello->client_mss ?: cookie_mss(hello->cookie), /* client_mss is 0 after an upgrade */
 		.scale = scale,
 		.sack = cookie_sack(hello->cookie),
 	};

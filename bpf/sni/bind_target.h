@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The steps of delayed binding for targets' packets, see bind.h. scratch->entry has a copy of their half-open flow. */
+/*
+ * The steps of delayed binding for targets' packets; see bind.h. scratch->entry holds a copy of the packet's half-open
+ * flow.
+ */
 #ifndef WEIR_SNI_BIND_TARGET_H
 #define WEIR_SNI_BIND_TARGET_H
 
@@ -10,7 +13,10 @@
 #include "sni/offer.h"
 #include "sni/route_mark.h"
 
-/* Confirms the flow, with the FINs that have passed already (enum flow_flag). False: another flow has its replies. */
+/*
+ * Confirms the flow, and applies the FINs seen so far (enum flow_flag). Returns false if another flow has the same
+ * reply key.
+ */
 static __always_inline bool confirm_spliced(struct scratch *scratch, __u8 fins)
 {
 	__u64 word = flow_next(flow_next(flow_word(&scratch->entry.flow), ON_CONFIRM, 0), ON_CLOSE, fins);
@@ -26,7 +32,10 @@ static __always_inline bool acknowledges_syn(struct scratch *scratch, const stru
 	return binding->in.acknowledgment + header_length(&scratch->entry) == hello->first;
 }
 
-/* Whether the flow stays half open until the target acknowledges bytes that only this host can repeat. */
+/*
+ * Whether the flow must stay half open because the target has yet to acknowledge bytes that only this host can
+ * retransmit.
+ */
 static __always_inline bool has_pending_bytes(const struct hello *hello, const struct flow *flow)
 {
 	return hello->owed || flow->mode & MODE_PROXY;
@@ -44,7 +53,7 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 			hello->tries = 0;
 			hello_set_timer(hello, jiffies());
 			hello_inject(context, hello, hello->spans[0].to,
-				     0); /* like the tick, this triggers the next SYN */
+				     0); /* an empty segment triggers the next SYN, as in tick.h */
 			return bind_drop(binding, REASON_SYN_REFUSED);
 		}
 		/* The client accepts an RST only with the exact sequence number that it expects (RFC 5961 section 3.2). */
@@ -87,7 +96,7 @@ __noinline enum bind_step match_target(hook_context *context, struct scratch *sc
 		return BIND_DROP;
 	has_accepted = scratch->entry.flow.state == FLOW_SYN_RECEIVED;
 	flags = binding->in.flags;
-	if (!hello || hello->stage < STAGE_CONNECTING) { /* it was evicted */
+	if (!hello || hello->stage < STAGE_CONNECTING) { /* the hello was evicted */
 		if (has_accepted && may_confirm(context, scratch, &binding->in))
 			confirm_spliced(scratch, 0);
 		else if (!has_accepted && flags & (TCP_SYN | TCP_RST))
@@ -102,7 +111,7 @@ __noinline enum bind_step match_target(hook_context *context, struct scratch *sc
 	    may_confirm(context, scratch, &binding->in)) {
 		hello_end(hello, HELLO_ABANDONED);
 		confirm_spliced(scratch, hello->closed);
-	} else if (flags & TCP_FIN) { /* the target may still read */
+	} else if (flags & TCP_FIN) { /* a half close: the target may still read */
 		hello->closed |= FLOW_FIN_TARGET;
 	}
 	return BIND_BALANCE;
@@ -130,15 +139,15 @@ __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hel
 	end_previous_flow(hello, entry);
 	if (!has_pending_bytes(hello, &entry->flow))
 		return REASON_NONE; /* the caller confirms the flow, which stores it */
-	resolve_conflicts(entry); /* or a closing flow of another VIP would take the target's packets */
+	resolve_conflicts(entry); /* or the replies would match a closing flow of another VIP */
 	hello_enter(hello, STAGE_REPLAYING);
 	hello_back_off(hello, settings->hz / REPLAYS_A_SECOND, settings);
 	return record_write(entry, HALF_OPEN) ? REASON_NONE : REASON_HELLO_DROPPED;
 }
 
 /*
- * Updates the options for later clients from a SYN-ACK. Returns whether this client may have been offered too large an
- * MSS.
+ * Learns from a target's SYN-ACK which TCP options to offer to later clients. Returns whether the current client may
+ * have been offered an MSS that is too large.
  */
 __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 {
@@ -148,7 +157,10 @@ __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 	if (!learnt || !settings || !syn_ack)
 		return false;
 	learn_sack(learnt, hello, syn_ack, settings);
-	/* This is the longest time from the offer to the target's answer. */
+	/*
+	 * The client may have got the old MSS if it was lowered within the longest possible time between our SYN-ACK and the
+	 * target's.
+	 */
 	return learn_mss(learnt, hello, syn_ack->mss, settings) &&
 	       is_recent(learnt->mss_lowered, 2 * cookie_period(hello->timeout, settings) +
 						      reading_timeout(hello, settings) + settings->syn_timeout);
@@ -191,7 +203,10 @@ __noinline enum bind_step splice_flow(hook_context *context, struct scratch *scr
 	return BIND_REPLAY;
 }
 
-/* Sends the target all buffered bytes. The first segment completes its handshake, so one is sent even without bytes. */
+/*
+ * Sends all buffered bytes to the target. If there are none, sends an empty segment, because the target needs an ACK to
+ * complete its handshake.
+ */
 __noinline enum bind_step replay_hello(hook_context *context, struct hello_scratch *binding)
 {
 	struct hello *hello = current_hello(binding);
@@ -219,7 +234,10 @@ __noinline enum bind_step report_mss(hook_context *context, struct scratch *scra
 	if (!scratch || !binding || !hello)
 		return BIND_DROP;
 	packet = &scratch->packet;
-	/* The error quotes this segment. A client ignores an error about bytes that were acknowledged. */
+	/*
+	 * Build the segment that the error will quote. It starts at the first unacknowledged byte, because a client ignores
+	 * errors about acknowledged bytes.
+	 */
 	binding->out = (struct segment){
 		.sequence = hello->first + hello->owed,
 		.acknowledgment = hello->cookie + 1,

@@ -17,25 +17,28 @@
 #define HANDSHAKE_CLIENT_HELLO 1
 #define VERSION_AND_RANDOM 34
 #define EXTENSION_SERVER_NAME 0
-#define NAME_MAX_BYTES 254 /* with a final dot */
+#define NAME_MAX_BYTES 254 /* including a trailing dot */
 
-/* The reader returns one of these, or an enum hello_outcome. Its HELLO_ROUTED only means that there is a name. */
+/*
+ * The reader returns READ_ON, READ_MORE or an enum hello_outcome. Here HELLO_ROUTED only means that a server name was
+ * found, not that it has a route.
+ */
 #define READ_ON -1
 #define READ_MORE -2 /* all bytes that have arrived are read */
 
 /*
- * The field that is read next. All fields before FIELD_NAME are numbers. The values are fixed, because an upgrade
- * copies readers.
+ * The field that is read next. All fields before FIELD_NAME are integers. Do not renumber them, because an upgrade
+ * copies the readers' state to the new data path.
  */
 enum field {
-	FIELD_MESSAGE, /* type and length */
-	FIELD_SESSION, /* the length of each of these four */
+	FIELD_MESSAGE, /* the handshake message's type and length */
+	FIELD_SESSION, /* this and the next three are the lengths of those vectors */
 	FIELD_CIPHERS,
 	FIELD_COMPRESSIONS,
 	FIELD_EXTENSIONS,
-	FIELD_EXTENSION, /* type and length */
-	FIELD_NAMES, /* length */
-	FIELD_NAME_HEAD, /* type and length */
+	FIELD_EXTENSION, /* one extension's type and length */
+	FIELD_NAMES, /* the length of the server name list */
+	FIELD_NAME_HEAD, /* one name's type and length */
 	FIELD_NAME,
 	FIELD_PROXY_HEADER, /* comes before all others, if there is one */
 };
@@ -54,8 +57,8 @@ static __always_inline int read_proxy_header(struct hello_reader *reader, __u8 f
 }
 
 /*
- * Prepares to skip some bytes and then read a field of this size. A hello may end before its extensions, and between
- * them.
+ * Prepares to skip some bytes and then read a field of this size. A hello that ends just before its extensions, or
+ * after any of them, is valid but has no server name.
  */
 static __always_inline int reader_expect(struct hello_reader *reader, __u32 skip, enum field field, __u32 bytes)
 {
@@ -71,7 +74,7 @@ static __always_inline int reader_expect(struct hello_reader *reader, __u32 skip
 	return READ_ON;
 }
 
-/* Expects the first field of a vector of this length. Nothing after that vector matters. */
+/* Enters a vector of this length and expects its first field. The rest of the hello after that vector is ignored. */
 static __always_inline int reader_enter(struct hello_reader *reader, __u32 length, enum field field, __u32 bytes)
 {
 	if (length > reader->left)
@@ -104,7 +107,7 @@ static __always_inline int read_field(struct hello_reader *reader)
 	case FIELD_NAMES:
 		return reader_enter(reader, length, FIELD_NAME_HEAD, 3);
 	case FIELD_NAME_HEAD:
-		if (value >> 16 || !length || length > reader->left) /* there is no other type than host_name */
+		if (value >> 16 || !length || length > reader->left) /* the only valid type is host_name (0) */
 			return HELLO_UNREADABLE;
 		return length > NAME_MAX_BYTES ? HELLO_UNKNOWN_NAME : reader_expect(reader, 0, FIELD_NAME, length);
 	default:
@@ -124,8 +127,8 @@ static __always_inline int read_record_header(struct hello_reader *reader, __u8 
 }
 
 /*
- * Appends a byte to the name, or returns false if it is invalid. A zero would cut the name short, and a star would
- * match a wildcard route.
+ * Appends a byte to the server name, or returns false if the byte is invalid. For example, a NUL would truncate the
+ * name, and "*" would match a wildcard route.
  */
 static __always_inline bool read_name(struct hello *hello, __u8 byte)
 {
@@ -214,16 +217,22 @@ static __always_inline bool hello_has_begun(const struct hello *hello)
 	return beyond_gaps || hello->spans[0].to != hello->reader.start;
 }
 
-/* Copies whole words. The name is followed by enough zeros. */
+/*
+ * Copies the server name, from this offset, into a lookup key. It can copy whole words, because the name is padded with
+ * zeros.
+ */
 static __always_inline void name_copy(struct sni_key *key, const struct hello *hello, __u8 from)
 {
 	__builtin_memcpy((__u64 *)key->name, (const __u64 *)(hello->name + from), NAME_ROOM);
 }
 
-/* Finds the route of the exact name, or else the wildcard route for its first label, and stores it in binding. False: there is none. */
+/*
+ * Finds the route for the exact server name, or else the wildcard route that replaces its first label, and stores it in
+ * binding->route. Returns false if there is none.
+ */
 __noinline bool sni_route_find(struct hello *hello)
 {
-	struct hello_scratch *binding = hello_scratch_find(); /* before 6.2, an argument cannot be a map's key */
+	struct hello_scratch *binding = hello_scratch_find(); /* before 6.2, an argument cannot be a map key */
 	const struct route *route;
 
 	if (!hello || !binding)

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * SYN cookies (RFC 4987 section 3.6). The sequence number of the SYN-ACK proves the client's handshake and holds the options of its
- * SYN. So a SYN takes no place in the table, and a SYN flood evicts nobody.
+ * SYN. So a SYN needs no table entry, and a SYN flood evicts nothing.
  *
  *   bits 31 to 8: a keyed hash of the addresses, the ports, the time and bits 7 to 0, plus the client's first sequence number
  *   bits 7 to 5: the client's MSS, rounded down    bit 4: SACK was agreed    bits 3 to 0: the client's window scale
  *
- * Because of the sum, each segment that acknowledges a cookie tells its offset in the client's stream.
+ * Because the cookie includes the first sequence number, a segment's offset in the client's stream can be computed
+ * from the segment alone.
  */
 #ifndef WEIR_SNI_COOKIE_H
 #define WEIR_SNI_COOKIE_H
@@ -20,8 +21,9 @@
 #define COOKIE_SACK 16
 
 /*
- * Eight MSS values, packed into constants because a table would be one more map. The first is the smallest that Linux
- * sends. They are used only if the exact MSS is lost, see exact_mss_slot().
+ * Returns the rounded MSS that a cookie encodes. It is used only if the exact MSS is lost; see exact_mss_slot(). The
+ * eight values are packed into constants because an array would need an extra map. The first is the smallest MSS that
+ * Linux sends.
  */
 static __always_inline __u32 cookie_mss(__u32 cookie)
 {
@@ -42,8 +44,9 @@ static __always_inline __u32 cookie_scale(__u32 cookie)
 }
 
 /*
- * A cookie is valid in the period in which it was made, and in the next. A period is no shorter than the hello timeout, so that a
- * silent client whose ACK was lost, or whose hello was evicted, has as much time as any other.
+ * The length of a cookie period in jiffies. A cookie is valid in the period in which it was made and in the next. A
+ * period is at least the hello timeout, because a client whose ACK was lost, or whose hello was evicted, needs a valid
+ * cookie to send its first bytes later.
  */
 static __always_inline __u32 cookie_period(__u32 hello_timeout, const struct settings *settings)
 {
@@ -73,8 +76,8 @@ static __always_inline __u32 cookie_hash(struct flow_key *key, __u32 epoch, __u8
 }
 
 /*
- * A cookie has no room for the exact MSS, so that is cached beside the cookie's value in one word. A later SYN may overwrite it, which
- * costs the connection no more than the rounding. It needs no lock.
+ * Returns the cache slot for a client's exact MSS, which does not fit in the cookie. The slot holds the cookie and the
+ * MSS in one word, so it needs no lock. If a later SYN overwrites the slot, the connection just uses the rounded MSS.
  */
 static __always_inline __u64 *exact_mss_slot(__u32 cookie)
 {
@@ -83,7 +86,7 @@ static __always_inline __u64 *exact_mss_slot(__u32 cookie)
 	return set ? &set->exact_mss[(cookie >> 8) / HELLO_SETS % HELLO_EXACT_MSS] : NULL;
 }
 
-/* The MSS in the SYN that this cookie has answered, or less. */
+/* The MSS of the SYN that this cookie answered: exact if it is still cached, otherwise rounded down. */
 static __always_inline __u32 cookie_client_mss(__u32 cookie)
 {
 	const __u64 *slot = exact_mss_slot(cookie);

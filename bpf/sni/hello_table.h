@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The table of connections that wait for their target, with the bytes that their clients have sent. Only a client that has proven its
- * address by a cookie gets a place. A full set evicts its oldest hello. Most hellos stay for less than a millisecond, so clients that
- * hold places on purpose mostly evict each other.
+ * The table of connections that are waiting for a target, with the bytes that their clients have sent. A client gets an
+ * entry only after a SYN cookie has verified its address. The table is set-associative, and a full set evicts its
+ * oldest hello. Most hellos stay for less than a millisecond, so attackers that hold entries on purpose mostly evict
+ * each other.
  *
- * A set and its hellos are read and written under the set's lock. It is not a bpf_spin_lock, because that allows no calls while it is held.
+ * A set and its hellos are read and written under the set's lock. It is not a bpf_spin_lock, because no function may
+ * be called while one of those is held.
  */
 #ifndef WEIR_SNI_HELLO_TABLE_H
 #define WEIR_SNI_HELLO_TABLE_H
@@ -12,15 +14,18 @@
 #include "sni/client_hello.h"
 #include "sni/segment.h"
 
-/* Two nested loops of this length take a tenth of a millisecond. The lock is held for some microseconds. */
+/*
+ * Spin attempts for a set's lock. Two nested loops of this length take 0.1 ms, while the lock is held for only a few
+ * microseconds.
+ */
 #define LOCK_TRIES 256
 
-/* bind.h has the transitions. */
+/* The stages of a hello. bind.h lists the transitions. */
 enum stage {
-	STAGE_DONE = 0, /* kept until the place is needed, so that a late copy of a segment opens no connection */
-	STAGE_READING, /* until the route is known */
-	STAGE_CONNECTING, /* until the target has answered the SYN */
-	STAGE_REPLAYING, /* until the target has acknowledged all that this host has acknowledged */
+	STAGE_DONE = 0, /* kept until the entry is reused, so that a late duplicate opens no connection */
+	STAGE_READING, /* waiting for the server name */
+	STAGE_CONNECTING, /* waiting for the target to answer the SYN */
+	STAGE_REPLAYING, /* waiting for the target to acknowledge the bytes that this host has acknowledged */
 };
 
 static __always_inline struct hello *hello_at(__u32 hash, __u32 way)
@@ -60,7 +65,9 @@ static __always_inline void set_unlock(__u32 hash)
 		__sync_lock_test_and_set(&set->lock, 0);
 }
 
-/* Returns the way of the hello with these addresses and ports, or HELLO_WAYS if there is none. */
+/*
+ * Returns the index (way) within its set of the hello with these addresses and ports, or HELLO_WAYS if there is none.
+ */
 __noinline int hello_find(struct flow_key *key, __u32 hash)
 {
 	const struct hello_set *set = set_of(hash);
@@ -113,7 +120,7 @@ __noinline int hello_end(struct hello *hello, __u32 outcome)
 	return 0;
 }
 
-/* Returns the oldest way that is free, or else the oldest. */
+/* Returns the index of the set's oldest free entry, or of its oldest entry if none is free. */
 __noinline int oldest_way(struct hello_set *set)
 {
 	__u32 best = 0x7fffffff;
@@ -128,8 +135,8 @@ __noinline int oldest_way(struct hello_set *set)
 }
 
 /*
- * Returns the slot that records the cookie of a hello that was evicted with acknowledged bytes. Its client will not
- * retransmit them and would wait forever, so it gets an RST. An empty slot is 0.
+ * Returns the slot that records the cookie of a hello that was evicted after some of its bytes were acknowledged. The
+ * client will not retransmit those bytes and would wait forever, so it gets an RST. An empty slot is 0.
  */
 static __always_inline __u32 *eviction_note(struct hello_set *set, __u32 hash)
 {
@@ -145,8 +152,8 @@ static __always_inline bool was_evicted(__u32 hash, const struct segment *segmen
 }
 
 /*
- * Allocates an empty hello and returns its way. It replaces the hello in the way that hello_find() returned, or else
- * the oldest.
+ * Allocates an empty hello and returns its index in the set. way is the result of hello_find(). If that found a hello,
+ * it is replaced; otherwise the oldest entry is.
  */
 __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 {
@@ -172,7 +179,10 @@ __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 	return chosen;
 }
 
-/* Merges a span with all that it touches. False: there are too many gaps. */
+/*
+ * Adds a range of received bytes, and merges it with all ranges that it touches. Returns false if there are too many
+ * gaps.
+ */
 __noinline bool span_add(struct hello *hello, __u32 from, __u32 to)
 {
 	if (!hello)
@@ -205,7 +215,10 @@ __noinline bool hello_copy(hook_context *context, struct hello *hello, __u32 fro
 					    at_most(length - 1, HELLO_PART - 1) + 1);
 }
 
-/* Buffers the new bytes of a segment. Bytes that may have been read are never overwritten. False: the client must retransmit it. */
+/*
+ * Buffers the new bytes of a segment. Bytes that may have been parsed are never overwritten. Returns false if the
+ * client must retransmit the segment.
+ */
 __noinline bool hello_buffer(hook_context *context, struct hello *hello, struct segment *segment)
 {
 	__u32 begins, from, to;
@@ -257,7 +270,7 @@ __noinline int span_inject(hook_context *context, struct hello *hello, __u32 fro
 
 	if (!hello)
 		return 0;
-	size = min_u32(hello->replay_mss ?: MSS_DEFAULT_V4, HELLO_PART); /* it is 0 after an upgrade */
+	size = min_u32(hello->replay_mss ?: MSS_DEFAULT_V4, HELLO_PART); /* replay_mss is 0 after an upgrade */
 #pragma clang loop unroll(disable)
 	for (int i = 0; i <= HELLO_ROOM / MSS_MIN && from < to; i++) {
 		__u32 length = branchless_min(size, to - from);

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The TCP options that clients are offered before their target is known. Window scales can be translated later, but the MSS and SACK
- * cannot. So a proxy learns what its targets decline, and does not offer that for a day.
+ * The TCP options that clients are offered before their target is known. Window scales can be translated later, but the
+ * MSS and SACK cannot. So each proxy learns which MSS and whether SACK its targets accept, and limits its offers
+ * accordingly for a day.
  *
- * SACK matters because a client that was promised it does not treat duplicate ACKs without SACK blocks as a loss, and waits for its timeout
- * each time. Linux declines SACK and window scaling whenever it answers a SYN without timestamps by a SYN cookie.
+ * SACK must not be offered if the target declines it: the client would not treat duplicate ACKs without SACK blocks
+ * as a loss, and would wait for its retransmission timeout each time. Linux declines SACK and window scaling whenever
+ * it uses a SYN cookie for a SYN without timestamps.
  */
 #ifndef WEIR_SNI_OFFER_H
 #define WEIR_SNI_OFFER_H
@@ -34,8 +36,8 @@ static __always_inline bool offers_sack(const struct target_options *learnt, con
 }
 
 /*
- * Notes a target that asks for smaller segments than its client. Some hosts repeat the client's MSS if it is below their own, and no
- * client may lower the offer for all others. Returns whether the target has asked for less.
+ * Records a target's MSS if it is below the client's, and returns whether it is. An equal MSS is ignored because some
+ * targets echo the client's MSS if it is below their own. One client could otherwise lower the offer for all others.
  */
 static __always_inline bool learn_mss(struct target_options *learnt, const struct hello *hello, __u32 mss,
 				      const struct settings *settings)
@@ -54,8 +56,8 @@ static __always_inline bool learn_mss(struct target_options *learnt, const struc
 }
 
 /*
- * Notes a target that declines SACK. While clients are not offered it, targets are not either. Then a declined window scale is the
- * sign that the target still answers by SYN cookies.
+ * Records that a target declines SACK. While SACK is not offered to clients, it is not offered to targets either, so
+ * they cannot decline it. During that time, a declined window scale shows that the target is still using SYN cookies.
  */
 static __always_inline void learn_sack(struct target_options *learnt, const struct hello *hello,
 				       const struct segment *syn_ack, const struct settings *settings)

@@ -25,7 +25,10 @@ static __always_inline bool may_begin_proxy_header(__u8 byte)
 	return byte == PROXY_V1_SIGNATURE[0] || byte == PROXY_V2_SIGNATURE[0];
 }
 
-/* Whether a byte differs from the one that a signature has at this index. Unrolled, because a string would be one more map. */
+/*
+ * Whether a byte differs from the signature's byte at this index. The signature is packed into integers at compile
+ * time, because a string would need an extra map.
+ */
 static __always_inline bool breaks_signature(const char *signature, __u32 length, __u32 index, __u8 byte)
 {
 	__u64 low = 0, high = 0;

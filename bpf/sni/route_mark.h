@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Records each flow's SNI route for connection lists. The flow record is full, so the route is kept in an array by flow id.
+ * Records each flow's SNI route for connection lists. The flow record has no space left, so the route is kept in an
+ * array indexed by flow ID.
  *
- * A mark is the hash of the route's name, XOR the flow's sequence offset. Marks are never cleared: a later flow with the same id has
- * another offset, with which the mark gives no route's hash. Later versions read marks, so the formula is fixed.
+ * A mark is the hash of the route's name XOR the flow's sequence offset. Marks need not be cleared: a later flow
+ * with the same ID has a different offset, so the old mark decodes to a hash that matches no route. Later versions read
+ * these marks, so the formula must not change.
  */
 #ifndef WEIR_SNI_ROUTE_MARK_H
 #define WEIR_SNI_ROUTE_MARK_H

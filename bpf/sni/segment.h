@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Reads the TCP segments of a connection that has no target yet, and writes those that this host sends in the name of either end. A
- * program cannot allocate a packet, so each segment is written into the buffer of the one that has arrived.
+ * Reads the TCP segments of a connection that has no target yet, and writes the segments that this host sends on behalf
+ * of either end. A BPF program cannot allocate a packet, so each new segment overwrites the packet that has just
+ * arrived.
  */
 #ifndef WEIR_SNI_SEGMENT_H
 #define WEIR_SNI_SEGMENT_H
@@ -16,7 +17,7 @@
 #define MSS_DEFAULT_V4 536 /* RFC 9293 section 3.7.1 */
 #define MSS_DEFAULT_V6 1220
 #define MSS_MIN \
-	256 /* the least that a target can ask for, and Linux's min_adv_mss; it bounds the segments of a replay */
+	256 /* the lowest MSS used for a target, and Linux's min_adv_mss; limits the number of replayed segments */
 #define SYN_OPTION_BYTES 12 /* MSS, SACK permitted and window scale */
 
 static __always_inline __u32 default_mss(__u8 family)
@@ -34,7 +35,9 @@ static __always_inline bool is_plain_ack(const struct segment *segment)
 	return (segment->flags & (TCP_SYN | TCP_RST | TCP_ACK)) == TCP_ACK;
 }
 
-/* Parses the packet after a jump to this program, or after it was rewritten. False: it cannot be parsed. */
+/*
+ * Parses the packet after a tail call to this program, or after it was rewritten. Returns false if it cannot be parsed.
+ */
 __noinline bool parse_again(hook_context *context, struct packet *packet, bool egress)
 {
 	struct hello_scratch *binding = hello_scratch_find();
@@ -59,7 +62,7 @@ __noinline int option_value(hook_context *context, __u32 transport, __u32 kind, 
 	return bpf_ntohs(value);
 }
 
-/* False: the TCP header is longer than the packet. */
+/* Reads the packet's TCP header into a struct segment. Returns false if the header is longer than the packet. */
 __noinline bool segment_read(hook_context *context, struct packet *packet, struct segment *segment)
 {
 	const struct tcphdr *tcp = packet ? packet_at(context, packet->transport, sizeof(*tcp)) : NULL;
@@ -73,7 +76,7 @@ __noinline bool segment_read(hook_context *context, struct packet *packet, struc
 		.acknowledgment = bpf_ntohl(tcp->ack_seq),
 		.window = bpf_ntohs(tcp->window),
 		.from = packet->transport + tcp->doff * 4,
-		/* A FIN counts only after the data of the last fragment. */
+		/* Ignore a FIN in a first fragment, because it takes effect only after the data of the last fragment. */
 		.flags = packet->tcp_flags & (packet->flags & PACKET_FIRST_FRAGMENT ? ~TCP_FIN : ~0),
 	};
 	end = packet->flags & PACKET_GSO ? hook_length(context) : packet->network + packet->bytes;
@@ -123,9 +126,10 @@ static __always_inline bool tags_push(hook_context *context, const struct arriva
 }
 
 /*
- * Gives the buffer this length. As in answer_resize(), cutting off the start of the transport header makes the kernel forget a partial
- * checksum. The room is added again at once, because older kernels would refuse a second resize. No kernel trims a buffer to less than
- * the offset of its transport header.
+ * Resizes the packet to this length. As in answer_resize(), cutting off the start of the transport header makes the
+ * kernel cancel a partial checksum. The removed bytes are added back at once, because older kernels would otherwise
+ * refuse a second resize. The packet may stay longer than requested, because no kernel trims it to less than the offset
+ * of its transport header.
  */
 __noinline bool buffer_resize(hook_context *context, __u32 transport, __u32 length)
 {
@@ -189,8 +193,8 @@ __noinline int headers_write(hook_context *context, struct arrival *arrival, str
 }
 
 /*
- * Rewrites the packet into a segment in the arrival's direction, or in the opposite direction if is_answer is set. The
- * data comes from the hello. Returns false if a kernel helper fails.
+ * Rewrites the packet into a segment that travels like the packet described by arrival, or in the opposite direction if
+ * is_answer is set. The data comes from the hello. Returns false if a kernel helper fails.
  */
 __noinline bool segment_write(hook_context *context, struct arrival *arrival, struct segment *segment, bool is_answer,
 			      struct hello *hello)

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The timers of hellos: a silent client times out, and a SYN or replayed bytes are retransmitted. A BPF timer cannot send packets, and
- * the node's process may be dead. So one packet, the tick, circulates through a slow pair of interfaces 20 times a second, as fragments
- * do in output/fragment_queue.h. For each hello that is due, it injects an empty segment in the client's name.
+ * The timers of hellos, which time out silent clients and retransmit SYNs and replayed bytes. A BPF timer cannot send
+ * packets, and the node's process may not be running. So one packet, the tick, circulates through a rate-limited veth
+ * pair 20 times per second, as fragments do in output/fragment_queue.h. For each hello that is due, the tick injects an
+ * empty segment on the client's behalf.
  */
 #ifndef WEIR_SNI_TICK_H
 #define WEIR_SNI_TICK_H
@@ -10,7 +11,7 @@
 #include "sni/hello_table.h"
 
 #define WAKEUPS_PER_TICK 256 /* a CPU's backlog queue takes 1,000 packets */
-#define WAKEUP_TRIES 5 /* one a second; if none arrives, the listener or its interface is gone */
+#define WAKEUP_TRIES 5 /* one per second; if all are lost, the listener or its interface is gone */
 
 static __always_inline bool is_due(__u32 time)
 {

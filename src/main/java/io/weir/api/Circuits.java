@@ -33,6 +33,6 @@ public interface Circuits {
     /** Closes the circuit and forgets all errors. The target gets all of its weight at once. */
     void reset(Optional<String> proxy, Endpoint target);
 
-    /** Subscribes to changes of circuits. */
+    /** Subscribes to state changes of all circuits. */
     Subscription<CircuitNotice> subscribe(int capacity);
 }

@@ -15,7 +15,7 @@ import java.util.TreeSet;
  */
 public interface Cluster {
 
-    /** For a node without a cluster. */
+    /** The implementation for a node that is not in a cluster. */
     Cluster NONE = new NoCluster();
 
     /** The present state. Does not block. */
@@ -26,10 +26,7 @@ public interface Cluster {
         return status().behind();
     }
 
-    /**
-     * A node's display name. For a generated id this is the host name, followed by the id if the host name is
-     * ambiguous. Otherwise it is the id.
-     */
+    /** A node's display name: its ID, or its host name if the ID is generated (with the ID if that is ambiguous). */
     default String nameOf(NodeId node) {
         return node.name();
     }
@@ -49,7 +46,7 @@ public interface Cluster {
         return present;
     }
 
-    /** Whether the node answers. True for this node. */
+    /** Whether the node responds to its peers. Always true for this node. */
     default boolean isAlive(NodeId node) {
         return is(node, ClusterNode.State.ALIVE);
     }
@@ -69,8 +66,8 @@ public interface Cluster {
     }
 
     /**
-     * Exchanges facts and compares connections with all peers now. Waits until all live peers agree or {@link
-     * SyncResult#PATIENCE} has passed. The same exchange runs in the background with one peer every {@code
+     * Exchanges shared target state and compares connections with all peers now. Waits until all live peers agree or
+     * {@link SyncResult#PATIENCE} has passed. The same exchange runs in the background with one peer every {@code
      * :push-pull-interval-ms}. Refused with NOT_NOW without a cluster.
      */
     SyncResult synchronise();
@@ -91,6 +88,6 @@ public interface Cluster {
                 RefusedException.Reason.UNSUPPORTED, getClass().getName() + " does not implement forget");
     }
 
-    /** Subscribes to changes of other nodes. */
+    /** Subscribes to membership changes of other nodes. */
     Subscription<MemberNotice> subscribe(int capacity);
 }

@@ -18,7 +18,7 @@ public record ClusterNode(NodeId node, State state, UUID boot, String address, D
         /** The node does not answer, but does not count as dead yet. */
         SUSPECTED,
         DEAD,
-        /** The node was stopped and has left. */
+        /** The node has shut down cleanly and left the cluster. */
         LEFT;
 
         /** Whether the node is a member. */

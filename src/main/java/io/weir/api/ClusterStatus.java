@@ -19,9 +19,8 @@ import java.util.TreeSet;
  * @param insecure whether this node runs without keys on an address that other hosts can reach
  * @param keys the number of keys in the keyring; 0 if links are not encrypted
  * @param behind the state that this node must still receive before it is ready; empty after its first synchronization
- * @param trouble why this node is not a member although the cluster is enabled, or which seeds do not answer while it
- *     is alone
- * @param facts the state of the exchange of facts
+ * @param trouble why this node could not join the cluster, or, if it has no peers, which seeds do not answer
+ * @param facts the state of the exchange of facts (health, circuits, drains)
  * @param flows the state of connection replication; NONE if disabled
  * @param promoted the number of connections taken over from peers since the data path was loaded
  * @param refused the number of refused peer connections and frames, by reason
@@ -65,7 +64,7 @@ public record ClusterStatus(
             Map.of(),
             Set.of());
 
-    /** A status in which all peers have forward secrecy. */
+    /** Creates a status in which all peers have forward secrecy. */
     public ClusterStatus(
             State state,
             Optional<NodeId> node,
@@ -89,7 +88,7 @@ public record ClusterStatus(
         withoutForwardSecrecy = Collections.unmodifiableSet(new TreeSet<>(withoutForwardSecrecy));
     }
 
-    /** Empty if the node is unknown. */
+    /** Looks up a node by ID; empty if the node is unknown. */
     public Optional<ClusterNode> find(NodeId wanted) {
         return nodes.stream().filter(known -> known.node().equals(wanted)).findFirst();
     }
@@ -100,7 +99,7 @@ public record ClusterStatus(
                 nodes.stream().filter(known -> known.state().isPresent()).count());
     }
 
-    /** Whether this node knows all facts and connections of a living peer. */
+    /** Whether this node has received all facts and connections of the given live peer. */
     public boolean isInSync(NodeId peer) {
         return !facts.undrawn().contains(peer) && flows.isInSync(peer);
     }

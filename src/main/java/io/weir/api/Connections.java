@@ -12,17 +12,17 @@ import java.util.Optional;
  */
 public interface Connections {
 
-    /** The number of all connections. */
+    /** The total number of connections. */
     default long count() {
         return count(ConnectionFilter.ALL);
     }
 
-    /** The number of connections that match. */
+    /** The number of connections that match the filter. */
     default long count(ConnectionFilter filter) {
         return totals(filter).connections();
     }
 
-    /** The connections that match, by state, and their traffic. */
+    /** Counts the matching connections by state, and sums their traffic. */
     Totals totals(ConnectionFilter filter);
 
     /** The first page, in the order of {@link Cursor}. */
@@ -40,7 +40,7 @@ public interface Connections {
     Page list(ConnectionFilter filter, Optional<Cursor> after, int limit);
 
     /**
-     * Ends connections. The next TCP packet of a client is answered by an RST. Datagrams that a client sends later are a new
+     * Ends the matching connections. A client's next TCP packet gets an RST, and its next datagram opens a new
      * connection.
      *
      * @return the number of ended connections

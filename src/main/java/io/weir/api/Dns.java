@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
-/** The host names of targets. A failed lookup does not change the addresses. */
+/** DNS resolution of targets' host names. If a lookup fails, the previous addresses are kept. */
 public interface Dns {
 
     /** All host names. */
@@ -25,6 +25,6 @@ public interface Dns {
      */
     CompletionStage<NameStatus> resolveNow(String host);
 
-    /** Subscribes to finished lookups, also those that changed nothing. */
+    /** Subscribes to completed lookups, including those that changed nothing. */
     Subscription<NameStatus> subscribe(int capacity);
 }

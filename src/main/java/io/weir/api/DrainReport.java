@@ -36,7 +36,7 @@ public record DrainReport(
         return state != DrainStatus.State.DRAINING;
     }
 
-    /** The time from its start to its end, or to now. */
+    /** The time from the start of the drain to its end, or until now if it is still running. */
     public Duration elapsed() {
         return Duration.between(startedAt, endedAt.orElseGet(Instant::now));
     }

@@ -53,10 +53,10 @@ public interface Drains {
         undrain(Optional.of(proxy), target);
     }
 
-    /** The drains of one target in all proxies, also finished ones. */
+    /** The drains of one target in all proxies, including finished ones. */
     List<DrainReport> find(Endpoint target);
 
-    /** All drains, also finished ones. */
+    /** All drains, including finished ones. */
     List<DrainReport> list();
 
     /** Whether the target is being drained in any proxy. */

@@ -10,9 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
-/**
- * Health of targets, from checks or declared by the operator. {@link Proxies#find} shows the effect on weights, with the reason.
- */
+/** The health of targets, as checked or as set by the operator. {@link Proxies#find} shows the effect on weights. */
 public interface Health {
 
     /** All targets of all proxies. */
@@ -21,7 +19,7 @@ public interface Health {
     /** The targets of one proxy. Refused with UNKNOWN_PROXY. */
     List<TargetHealth> of(String proxy);
 
-    /** Empty if there is no such proxy or target. */
+    /** The health of one target; empty if there is no such proxy or target. */
     Optional<TargetHealth> find(String proxy, Endpoint target);
 
     /** Whether the target's health allows new connections. Refused with UNKNOWN_TARGET. */
@@ -54,16 +52,13 @@ public interface Health {
     /** Checks any address once by TCP. The result has no effect. Blocks until the answer or the timeout. */
     CheckResult tcp(Endpoint target, Duration timeout);
 
-    /** Like {@link #tcp}, by an HTTP request. The answer must be complete and have one of these codes. */
+    /** Like {@link #tcp}, but sends an HTTP request. The response must be complete and have an expected status code. */
     CheckResult http(Endpoint target, String path, Duration timeout, List<Integer> expectedCodes);
 
     /** Like {@link #http}, over TLS. Any certificate is accepted. */
     CheckResult https(Endpoint target, String path, Duration timeout, List<Integer> expectedCodes);
 
-    /**
-     * Checks any address once, with all settings that a configured check can have. The result has no effect. Blocks until the
-     * answer or the timeout.
-     */
+    /** Checks any address once, with any check settings, and blocks until it is done. The result has no effect. */
     CheckResult once(Probe probe);
 
     /** Subscribes to changes of health. */

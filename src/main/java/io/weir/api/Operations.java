@@ -23,8 +23,8 @@ public interface Operations extends AutoCloseable {
     void apply(Desired desired);
 
     /**
-     * Like {@link #apply}, but all or nothing: if the data path refuses any part, the previous configuration is restored. Drains,
-     * declared health and circuits of targets that are in both configurations stay.
+     * Like {@link #apply}, but atomic: if the data path refuses any part, the previous configuration is restored.
+     * Targets that are in both configurations keep their drains, forced health and circuit state.
      */
     void replace(Desired desired);
 
@@ -67,7 +67,7 @@ public interface Operations extends AutoCloseable {
 
     RateLimiting rateLimits();
 
-    /** Turns flow events and the totals of each connection on or off. */
+    /** Turns flow events and per-connection traffic counters on or off. */
     void enableStatistics(boolean enabled);
 
     /** Does nothing, because least-connections always compares live connection counts. */

@@ -25,7 +25,7 @@ public interface Proxies {
     /** All proxies, in the order of the configuration. */
     List<ProxyStatus> list();
 
-    /** A proxy with the configured and the effective weight of each target, and the reason. */
+    /** Returns a proxy with each target's configured weight, effective weight, and the reason for the latter. */
     Optional<ProxyStatus> find(String name);
 
     /** Subscribes to changes of effective weights. */

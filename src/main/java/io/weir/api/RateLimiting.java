@@ -12,7 +12,7 @@ public interface RateLimiting {
     /** The present limits. */
     RateLimits current();
 
-    /** Limits the new connections of each client. IPv6 clients count by their /64. */
+    /** Limits the rate of new connections per client. All IPv6 addresses of a /64 count as one client. */
     void limitSources(Rate rate);
 
     /** Limits the new connections to each target. */

@@ -17,6 +17,6 @@ public interface Routes {
     /** Replaces a route's targets. Refused with UNKNOWN_ROUTE, INVALID_GROUP or NO_ROOM. */
     void replaceTargets(SourceRoute.Source source, Group group);
 
-    /** All routes with the configured and the effective weight of each target, and the reason. */
+    /** Returns all routes with each target's configured weight, effective weight, and the reason for the latter. */
     List<RouteStatus> list();
 }

@@ -20,12 +20,12 @@ public interface SniRoutes {
     /** Atomically replaces the route with the same name. Refused with UNKNOWN_ROUTE, INVALID_GROUP or NO_ROOM. */
     void replace(SniRoute route);
 
-    /** Like {@link #replace}, and keeps the route's session persistence. */
+    /** Like {@link #replace}, but keeps the route's session persistence. */
     void replaceTargets(String hostname, Group group);
 
     /** Removes a route. Refused with UNKNOWN_ROUTE. */
     void remove(String hostname);
 
-    /** All routes with the configured and the effective weight of each target, and the reason. */
+    /** Returns all routes with each target's configured weight, effective weight, and the reason for the latter. */
     List<SniRouteStatus> list();
 }

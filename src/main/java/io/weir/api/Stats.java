@@ -55,7 +55,7 @@ public interface Stats {
             Snapshot snapshot = snapshots.get();
             Map<Integer, Traffic> traffic = counts.targets(snapshot.targets().keySet());
             Map<Place, Connections> connections = counts.connections();
-            // An index may have been reused while the counters were read.
+            // Skip targets whose index was reused for another target while the counters were being read.
             Map<Integer, Endpoint> targets = new HashMap<>(snapshot.targets());
             Map<Integer, Endpoint> after = snapshots.get().targets();
             targets.entrySet().removeIf(target -> !target.getValue().equals(after.get(target.getKey())));
@@ -83,13 +83,13 @@ public interface Stats {
         }
     }
 
-    /** Turns flow events and the traffic of connections on or off. An access log turns them on, too. */
+    /** Turns flow events and per-connection traffic counters on or off. An access log also turns them on. */
     void enable(boolean enabled);
 
-    /** Walks the flow table once. */
+    /** Counts the connections and their traffic, in one scan of the flow table. */
     ConnectionStats connections();
 
-    /** Traffic of targets. Always counted, also without statistics. */
+    /** The traffic per target, which is counted even if statistics are disabled. */
     TargetTraffic traffic();
 
     /**
@@ -114,13 +114,13 @@ public interface Stats {
     /** Entries and capacity of the data path's tables, by name. */
     Map<String, Table> tables();
 
-    /** Latencies by target, from flow events. Empty without statistics. */
+    /** Latencies per target, computed from flow events. Empty if statistics are disabled. */
     Map<Endpoint, TargetLatencies> latencies();
 
     /**
      * Subscribes to connections that open and end. Needs statistics.
      *
-     * @param capacity size of the subscriber's queue, at least 1; the subscription counts events that found it full
+     * @param capacity size of the subscriber's queue, at least 1; events that overflow it are dropped and counted
      */
     Subscription<FlowEvent> subscribe(int capacity);
 

@@ -44,7 +44,7 @@ public record SyncResult(Set<NodeId> agreed, Set<NodeId> behind, Set<NodeId> gon
         return behind.isEmpty() && gone.isEmpty();
     }
 
-    /** Whether there was no peer. */
+    /** Whether this node had no peer to synchronize with. */
     public boolean isAlone() {
         return isComplete() && agreed.isEmpty();
     }

@@ -28,8 +28,7 @@ final class Apportionment {
             remainders[i] = scaled % sum;
             left -= shares[i];
         }
-        // Zero weights get nothing: their remainder is zero, and there are fewer leftover units than positive
-        // remainders.
+        // A zero weight gets no leftover unit, because the positive remainders sort first and outnumber the units.
         IntStream.range(0, weights.length)
                 .boxed()
                 .sorted((a, b) -> Long.compare(remainders[b], remainders[a])) // stable: ties keep their order

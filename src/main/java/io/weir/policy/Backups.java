@@ -8,9 +8,9 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Decides which backups of a group serve. Targets have four ranks: ordinary, backup, replaced ordinary and replaced
- * backup. While fewer than {@code minTargets} ordinary targets can serve, the best other rank that can serve is
- * activated too.
+ * Decides which backups of a group get traffic. Targets are ranked: ordinary, backup, ordinary but replaced by a
+ * backup, and replaced backup. While fewer than {@code minTargets} ordinary targets are available, the next rank that
+ * has an available target is activated too.
  */
 public record Backups(int minTargets, UseBackups use) {
 
@@ -24,7 +24,7 @@ public record Backups(int minTargets, UseBackups use) {
             return candidate.without(Cause.FAILED_OVER);
         }
 
-        /** An unconfirmed failure does not move traffic to a backup, because the traffic might not fail back. */
+        /** Ignores failures that this node has not seen itself, because a switch to a backup may be permanent. */
         private boolean canServe() {
             return (doubt == UnhealthyOrigin.NONE ? admitted() : admitted().without(Cause.UNHEALTHY)).isSound();
         }
@@ -47,7 +47,7 @@ public record Backups(int minTargets, UseBackups use) {
                 .toList();
     }
 
-    /** Selects the members to activate. If no target can serve, it selects the best rank that is not definitely out. */
+    /** Selects the members to activate. If none is available, selects the best rank that is not firmly excluded. */
     private Predicate<Member> activated(List<Member> members) {
         long ordinary = members.stream()
                 .filter(member -> member.rank() == ORDINARY && member.canServe())

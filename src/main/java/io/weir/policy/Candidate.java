@@ -48,7 +48,7 @@ public record Candidate(
                 weight, 1, weight == 0 ? List.of(Exclusion.NO_WEIGHT) : List.of(), OptionalDouble.empty(), 100, 1);
     }
 
-    /** One of several addresses that share the weight of their name. */
+    /** Returns a copy whose weight is shared among this many addresses of one host name. */
     public Candidate sharedAmong(int addresses) {
         return addresses == among
                 ? this
@@ -95,7 +95,7 @@ public record Candidate(
         return recoveryPercent < 100 ? Optional.of(Cause.RECOVERING) : Optional.empty();
     }
 
-    /** Whether the target is definitely out, so that it gets no connections even if all other targets fail. */
+    /** Whether the target is firmly excluded, which means that it gets no connections even if all others fail. */
     boolean isFirmlyOut() {
         return exclusions.stream().anyMatch(exclusion -> exclusion.cause().isFirm());
     }
@@ -109,7 +109,7 @@ public record Candidate(
         return has(Cause.BACKUP) || has(Cause.NO_WEIGHT);
     }
 
-    /** Whether it is neither excluded nor half-open. */
+    /** Whether the target is neither excluded nor half-open. */
     boolean isSound() {
         return exclusions.isEmpty() && halfOpenShare.isEmpty();
     }

@@ -31,7 +31,7 @@ public enum Cause {
         this.adjective = adjective;
     }
 
-    /** Whether the target stays out even if all targets fail. The other causes only indicate a suspected failure. */
+    /** Whether this cause excludes a target even if all targets fail. Other causes are only suspected failures. */
     boolean isFirm() {
         return firm;
     }
@@ -41,7 +41,7 @@ public enum Cause {
         return text;
     }
 
-    /** The adjective used in the reasons of other targets, as in "took over from cut off targets". */
+    /** The adjective for this cause in other targets' reasons, as in "took over from unhealthy targets". */
     String adjective() {
         return adjective;
     }

@@ -24,21 +24,18 @@ import java.util.OptionalLong;
  * With fewer than min-requests connections in the window, only the number of errors decides. Nothing is counted while the circuit
  * is OPEN. If the circuit breaker is not enabled, only the operator opens the circuit, and a circuit that is not held closes.
  *
- * <p>The trial lets half-open-requests connections through, and then none until their results are known. It is passed when this
- * many were successful and none was reset early since. It is also passed if no client came although the target had its full
+ * <p>The trial lets half-open-requests connections through, and then none until their results are known. It succeeds when this
+ * many have succeeded and none is then reset early. It also succeeds if no client connects while the target has its full
  * weight for reset-timeout.
  */
 public sealed interface Circuit {
 
     Circuit CLOSED = new Closed(ErrorWindow.EMPTY);
 
-    /**
-     * How long to wait for early resets, which come up to a second after the handshake and are counted up to a second
-     * later.
-     */
+    /** The wait for early resets, which arrive up to 1 s after the handshake and are counted up to 1 s later. */
     long SETTLE_MS = 2000;
 
-    /** The shortest time that a trial waits for results, if reset-timeout is shorter: twice the usual timeout of a handshake. */
+    /** The minimum time that a trial waits for results: twice the default handshake timeout. */
     long SHORTEST_VERDICT_MS = 60_000;
 
     record Closed(ErrorWindow window) implements Circuit {}
@@ -50,11 +47,11 @@ public sealed interface Circuit {
      */
     record Open(long since, boolean held, long usual, String why) implements Circuit {}
 
-    /** @param usual as in {@link Open} */
+    /** @param usual the connections in the error window when the circuit opened */
     record HalfOpen(Trial trial, long usual) implements Circuit {}
 
     sealed interface Event {
-        /** A new sample of connections. Must come at least once a second. */
+        /** A new sample of connection counts. The caller must send one at least once a second. */
         record Counted(Sample sample) implements Event {}
 
         record ForceOpen() implements Event {}

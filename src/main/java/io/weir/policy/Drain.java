@@ -94,8 +94,7 @@ public sealed interface Drain {
     }
 
     /**
-     * Starts a target's first drain. Even without connections it completes only at the first count, because new ones
-     * may be in flight.
+     * Starts a target's first drain. It cannot complete before the first count, as new connections may be in flight.
      */
     static Drain start(Event.Start start, long now) {
         return new Draining(
@@ -113,10 +112,7 @@ public sealed interface Drain {
         };
     }
 
-    /**
-     * Whether this drain only keeps out a target that a backup has replaced. The engine starts such drains, and they
-     * have no timeout.
-     */
+    /** Whether the engine started this drain, without a timeout, to exclude a target that a backup has replaced. */
     default boolean isFailover() {
         return withholdsWeight() && course().timeout().isZero();
     }
@@ -151,7 +147,7 @@ public sealed interface Drain {
         };
     }
 
-    /** Adds the connections that a peer had at the start and has only reported now. */
+    /** Adds to the initial count the connections that a peer has reported late. */
     default Drain joined(long connections) {
         Course more = course().joined(connections);
         return switch (this) {

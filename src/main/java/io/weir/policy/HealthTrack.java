@@ -51,7 +51,7 @@ public record HealthTrack(HealthCheck check, Status status, int successes, int f
         return new HealthTrack(check, status, good, bad, since);
     }
 
-    /** The state with a changed configuration. The status stays, but a target that is no longer checked is healthy. */
+    /** Applies new check settings. The status is kept, except that a target that is no longer checked is healthy. */
     public HealthTrack under(HealthCheck other) {
         boolean checkedBoth = check.type() != HealthCheck.Type.NONE && other.type() != HealthCheck.Type.NONE;
         return checkedBoth ? new HealthTrack(other, status, successes, failures, since) : of(other);

@@ -5,8 +5,8 @@ import java.util.Optional;
 
 /**
  * A node's hybrid logical clock (Kulkarni et al., 2014). It follows the wall clock, but never goes back, and is never
- * behind a received timestamp. The exception is a peer whose clock is far ahead, which does not advance this clock.
- * That peer's facts win until another node replaces them, for which {@link #after} returns a still later time. So a
+ * behind a received timestamp. The exception is a timestamp from a peer whose clock is far ahead; it is ignored.
+ * To replace such a peer's fact, a node uses {@link #after}, which returns an even later time for that fact. So a
  * wrong clock affects only the facts that it stamped.
  *
  * @param time the last time that was sent or received
@@ -21,7 +21,7 @@ public record HybridClock(HybridTime time) {
         return new HybridClock(new HybridTime(0, 0, node));
     }
 
-    /** Advances the clock, so that {@link #time} is later than all times before. */
+    /** Advances the clock, so that {@link #time} is later than every earlier timestamp. */
     public HybridClock ticked(long wall) {
         return wall > time.millis()
                 ? new HybridClock(new HybridTime(Math.min(wall, HybridTime.LATEST), 0, time.node()))

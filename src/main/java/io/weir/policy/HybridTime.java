@@ -4,7 +4,7 @@ import io.weir.model.NodeId;
 import java.util.Comparator;
 
 /**
- * The timestamp of a fact: close to the wall clock, and always later than all facts that its node knew.
+ * The timestamp of a fact: close to the wall clock, and later than that of any fact known to the issuing node.
  *
  * @param millis milliseconds since 1970, 0 to {@link #LATEST}
  * @param counter orders timestamps within a millisecond

@@ -5,19 +5,15 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Part of the released Java API only. The node does not use it, because the data path compares connection counts
- * itself.
- *
- * <p>Adjusts the shares of one group to its live connections: a target with fewer connections per weight gets more new
- * ones.
+ * Adjusts the shares of a group's targets so that those with fewer connections per weight get more new ones. It is kept
+ * only for the released Java API; the node leaves this comparison to the data path.
  *
  * <p>A target's load is its connections divided by its weight, or just its connections if weights are ignored. Its
- * level is a factor on its share, whose goal is the inverse square of its load relative to the mean. Each update moves
- * the level a quarter of the way to that goal, on a logarithmic scale. The loop is damped for any connection lifetime.
- * If connections are much shorter than an interval, a quarter of the error remains after each update. If they last
- * about four intervals, the damping ratio has its minimum of 1/√3. A target whose connections last k times as long as
- * the others' ends up with the cube root of k times as many. A higher power than the square would balance better, but
- * oscillate.
+ * share is multiplied by its level. Each update moves the level, on a logarithmic scale, a quarter of the way towards
+ * (mean load / load)². This feedback loop is damped for any connection lifetime. If connections are much shorter than
+ * the update interval, a quarter of the error remains after each update. If they last about four intervals, the damping
+ * ratio has its minimum of 1/√3. If a target's connections last k times as long as the others', it ends up with ∛k
+ * times as many. A higher exponent than 2 would balance better, but oscillate.
  *
  * @param levels the targets' levels at the last update
  */
@@ -28,10 +24,7 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
     private static final double STEP = 0.25;
     private static final double POWER = 2;
 
-    /**
-     * Limits a level's distance from the mean, so that an idle target is not flooded and a busy one still gets
-     * connections.
-     */
+    /** Limits a level's ratio to the mean, so that an idle target is not flooded and a busy one is not starved. */
     private static final double FURTHEST = Math.log(4);
 
     /** Changes below two percent are skipped, because each change needs a new table. */

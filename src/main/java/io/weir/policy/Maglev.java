@@ -84,7 +84,7 @@ public final class Maglev {
         private final int[] skip;
         private final int[] slots;
 
-        /** One bit per slot, so that it fits into the L1 cache. That matters because the last rounds probe many slots. */
+        /** A bitmap of the filled slots. It fits in the L1 cache, which matters because the last rounds probe many. */
         private final long[] taken;
 
         Filling(int size, int targets) {
@@ -133,7 +133,7 @@ public final class Maglev {
         }
     }
 
-    /** The hash is mixed, because FNV alone spreads short texts badly. */
+    /** Hashes a text with FNV-1a and mixes the result, because FNV alone spreads short texts badly. */
     static long hash(String text) {
         return mix(Fnv1a.hash(text));
     }

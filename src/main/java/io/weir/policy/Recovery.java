@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.util.OptionalLong;
 
 /**
- * The slow start of a target that returns after being unhealthy or cut off. Its weight grows in four steps (25, 50, 75
- * and 100 %), so that caches and connection pools can fill before the full load arrives.
+ * The slow start of a target that returns after failed checks or an open circuit. Its weight grows to 25, 50, 75
+ * and 100 %, so that caches and connection pools can fill before the full load arrives.
  */
 public final class Recovery {
 

@@ -13,10 +13,7 @@ import java.util.stream.Stream;
 
 /** The table for round robin: each target appears in proportion to its weight, evenly spread. */
 public final class RoundRobinTable {
-    /**
-     * A table's member list has room for a sixteenth as many entries as the table has slots, see {@code
-     * bpf/select/members.h}.
-     */
+    /** The minimum slots per target. The member list ({@code bpf/select/members.h}) has one entry per 16 slots. */
     private static final int SLOTS_FOR_MEMBER = 32;
 
     private static final int MEMBERS_FOR_COUNTS = 4;
@@ -24,8 +21,8 @@ public final class RoundRobinTable {
     private RoundRobinTable() {}
 
     /**
-     * The possible table sizes, best first. The best size holds whole rounds, so that no target is skipped or repeated
-     * where the table wraps.
+     * The possible table sizes, best first. The best is a multiple of the round-robin cycle, so that no target is
+     * skipped or repeated where the table wraps.
      *
      * @param usual the sizes that {@link TableSize} allows for the group
      */
@@ -40,7 +37,7 @@ public final class RoundRobinTable {
     }
 
     /**
-     * Fills the table. If n targets have the same weight, the i-th slot of the k-th is ordered at (i + (k + 1/2) / n) /
+     * Fills the table by sorting all slots. Slot i of the k-th of n equal targets has the key (i + (k + ½) / n) /
      * weight.
      *
      * @return for each slot, the position of its target in {@code weights}

@@ -1,12 +1,12 @@
 package io.weir.policy;
 
 /**
- * The connections to one target since the previous sample. Results lag behind starts, because a silent target is
+ * The connections to one target since the previous sample. Results lag behind starts, because an unresponsive target is
  * detected only at the handshake timeout.
  *
  * @param started new TCP connections
  * @param concluded connections with a known result, good or bad, plus failed health checks
- * @param errors bad results; a connection that was reset early was first counted as good
+ * @param errors failures, including early resets of connections that were already counted as successful
  */
 public record Sample(long started, long concluded, long errors) {
 
@@ -43,7 +43,7 @@ public record Sample(long started, long concluded, long errors) {
         return new Sample(started + more.started, concluded + more.concluded, errors + more.errors);
     }
 
-    /** The share of errors, 0 to 1. An early reset can be in a later sample than its handshake. */
+    /** The error rate, capped at 1 because an early reset can be counted in a later sample than its handshake. */
     public double errorRate() {
         return errors == 0 ? 0 : (double) errors / Math.max(errors, concluded);
     }

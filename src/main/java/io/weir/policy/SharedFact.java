@@ -64,8 +64,8 @@ public sealed interface SharedFact {
     }
 
     /**
-     * A circuit that was opened, and possibly closed again. Closing starts a new epoch, so the closing node must know
-     * the previous one. Within an epoch, open wins.
+     * The shared state of a circuit. Within an epoch, open wins over closed. Closing starts a new epoch, so a node can
+     * close only a circuit whose current epoch it knows.
      *
      * @param epoch the epoch, starting at 1
      * @param held whether the operator opened the circuit, and must therefore close it

@@ -15,10 +15,10 @@ public final class TableSize {
 
     private static final int USUAL_MINIMUM = 4099;
 
-    /** With a hundred slots for the smallest share, rounding changes this share by at most half a percent. */
+    /** With 100 slots for the smallest share, rounding changes that share by at most 0.5 %. */
     private static final int SLOTS_PER_SHARE = 100;
 
-    /** With more targets, filling a table of the largest size would take 30 ms. */
+    /** Above this many targets the table size is capped, because filling the largest table would take 30 ms. */
     private static final int MANY_TARGETS = 64;
 
     private static final int LARGEST_FOR_MANY = 262147;
@@ -26,7 +26,7 @@ public final class TableSize {
     private TableSize() {}
 
     /**
-     * The possible sizes of a table, best first; later ones are used only if there is no room. One target needs one slot.
+     * The possible sizes of a table, best first; later ones are used only if slots run out. One target needs one slot.
      * Otherwise, the best size is the smallest prime that is at least 4,099, at least 100 for each target, and gives at least 100
      * slots to the smallest weight, up to the largest prime (655,373; 262,147 for more than 64 targets). Then follow all smaller
      * primes with at least one slot for each target.

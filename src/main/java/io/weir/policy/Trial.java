@@ -13,7 +13,7 @@ import java.util.OptionalLong;
  */
 public record Trial(long since, double firstShare, Sample seen, OptionalLong filledAt, OptionalLong passedAt) {
 
-    /** A smaller share might get no slot in the table. */
+    /** The minimum fraction of the target's weight. With less, the target might get no slot in the Maglev table. */
     private static final double SMALLEST_SHARE = 0.01;
 
     private static final double LARGEST_FIRST_SHARE = 0.25;

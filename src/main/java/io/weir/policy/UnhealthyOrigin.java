@@ -5,21 +5,19 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Why a target counts as unhealthy although this node has not seen it fail. Such a target gets new connections only if its group
- * has no sound one.
+ * Why a target counts as unhealthy although this node has not seen it fail. Such a target gets new connections only if
+ * its group has no healthy target left.
  */
 public enum UnhealthyOrigin {
     /** The target is healthy, or has failed this node's own checks. */
     NONE,
-    /**
-     * The target passed this node's last check, but a peer reports a failure. The problem may be on the peer's side.
-     */
+    /** The target passed this node's last check, but a peer reports a failure, which may be the peer's own fault. */
     REPORTED,
     /** The target's first check has no result yet. */
     UNCHECKED;
 
     /**
-     * If a group has no sound target, readmits first the reported targets and then the unchecked ones. A proxy that
+     * If a group has no healthy target, readmits the REPORTED targets, or else the UNCHECKED ones. A proxy that
      * rejects clients never uses an unchecked target, which may be a database replica.
      *
      * @param doubts the origin for each candidate, in the same order

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 /** Computes the share of new connections for each target of a group, with the reason. */
 public final class Weights {
 
-    /** Fine enough for the largest table, while the sum still fits into an int. */
+    /** The scale of exact shares: precise enough for the largest table, while their sum still fits in an int. */
     private static final double FINEST = 1 << 30;
 
     private Weights() {}
@@ -122,9 +122,9 @@ public final class Weights {
      * The result is rounded once by the largest remainder, and on a tie the earlier target wins. For example, {@code
      * [50 30 20]} without the middle target becomes {@code [71 0 29]}.
      *
-     * <p>If all targets are excluded or half-open, those that are only unhealthy, cut off or half-open share the sum by
+     * <p>If all targets are excluded or half-open, those that are only unhealthy or have a tripped circuit share the sum by
      * their configured weights. A target that may fail is better than none, and a target on trial must not get
-     * everything. If all are definitely out (drained, administratively down, unresolved, without an interface), all get
+     * everything. If all are firmly excluded (drained, administratively down, unresolved, without an interface), all get
      * 0.
      *
      * @return the weights in the order of the candidates

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The choice of nodes that check a target. */
 class CheckShareTest {
 
-    /** Nodes of different versions must agree on this. */
+    /** The expected checkers must never change, because nodes of different versions must choose the same ones. */
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',

@@ -17,8 +17,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class CircuitTest {
 
     /**
-     * Opens at 5 errors and a 50 % error rate (from 10 connections on) within a minute. Tries 3 connections after 30
-     * seconds.
+     * Opens at 5 errors within a minute; with 10 or more connections, the error rate must also reach 50 %. Tries 3
+     * connections after 30 seconds.
      */
     private static final CircuitBreaker BREAKER =
             new CircuitBreaker(true, 5, 0.5, 3, Duration.ofSeconds(30), 10, Duration.ofMinutes(1));
@@ -54,8 +54,8 @@ class CircuitTest {
     }
 
     /**
-     * Each step has a time in seconds, and {@code started/concluded/errors}, nothing, or an action of the operator. The last
-     * column has the resulting states.
+     * Each step of a script is a time in seconds, optionally followed by {@code started/concluded/errors} or an
+     * operator's action. The last column lists the resulting states.
      */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
@@ -166,7 +166,7 @@ class CircuitTest {
         };
     }
 
-    /** The state at time 0. For the last three, the trial started long before. */
+    /** Returns the named state at time 0. In the last three states, the trial started long before that. */
     private static Circuit state(String name) {
         long longAgo = -100_000;
         Circuit fresh = new HalfOpen(Trial.start(60, 3, 0), 60);

@@ -48,7 +48,10 @@ class DrainTest {
         });
     }
 
-    /** Each step has a time, and {@code START/timeout}, a count, or {@code UNDRAIN}. The last column has the resulting states. */
+    /**
+     * Each step of a script is a time, followed by {@code START/timeout}, a connection count or {@code UNDRAIN}. The
+     * last column lists the resulting states.
+     */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
             all connections end        | 1000:7 2000:3 3000:0            | DRAINING DRAINING COMPLETED

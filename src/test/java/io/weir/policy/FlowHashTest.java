@@ -38,7 +38,7 @@ class FlowHashTest {
         assertThat(alike).as("ports with the same of 4 targets, of 1,000").isBetween(180L, 320L);
     }
 
-    /** The chosen target, out of four, for each of 1,000 source ports. */
+    /** Returns which of four targets is chosen for each of 1,000 source ports. */
     private static List<Integer> targets(String seed) {
         FlowHash hash = FlowHash.by(0, Optional.of(new HashSeed(seed).key()));
         return IntStream.range(10_000, 11_000)

@@ -17,7 +17,10 @@ class HealthTrackTest {
 
     private static final HealthCheck CHECK = check(HealthCheck.Type.TCP, 2, 3);
 
-    /** All pairs of a status and a result, one check before the threshold (2 successes, 3 failures) and at it. */
+    /**
+     * Tests every status with every result, both one check before the threshold (2 successes or 3 failures) and at the
+     * threshold.
+     */
     @ParameterizedTest(name = "{0} after {1} successes or {2} failures in a row, and one {3}")
     @CsvSource(delimiter = '|', textBlock = """
             UNKNOWN   | 0 | 0 | success | HEALTHY   | 1 | 0
@@ -41,7 +44,10 @@ class HealthTrackTest {
         assertThat(after).isEqualTo(new HealthTrack(CHECK, next, good, bad, OptionalLong.of(next == status ? 7 : 100)));
     }
 
-    /** {@code +} and {@code -} are checks; the letters are the resulting status (? unknown, H, U). */
+    /**
+     * {@code +} is a passed check and {@code -} a failed one. The resulting statuses are ? (unknown), H (healthy) and U
+     * (unhealthy).
+     */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
             a start in good health     | ++++       | HHHH

@@ -14,7 +14,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class LeastConnectionsTest {
 
-    /** Connections and weights; whether weights count; then the shares of new connections after one update, in percent. */
+    /**
+     * Columns: the connections, the weights, whether weights count, and the shares of new connections after one update,
+     * in percent.
+     */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
             equal counts keep equal shares                 | 10/50 10/50         | true  | 50 50

@@ -38,7 +38,7 @@ class MaglevTest {
         assertThat(Arrays.hashCode(slots)).isEqualTo(2001130925);
     }
 
-    /** These tables are used by groups with session persistence. */
+    /** Groups with session persistence use these tables, which hash only the targets' addresses. */
     @Test
     void the_same_hosts_have_the_same_slots_whatever_their_ports() {
         int[] weights = {50, 30, 20};
@@ -49,7 +49,7 @@ class MaglevTest {
     }
 
     @Test
-    void several_targets_of_one_host_have_their_own_slots_in_the_order_of_their_ports() {
+    void targets_on_one_host_get_separate_slots_in_port_order() {
         List<Endpoint> two =
                 List.of(Endpoint.of("10.0.0.1", 81), Endpoint.of("10.0.0.1", 80), Endpoint.of("fe80::1%a", 80));
         assertThat(Maglev.hosts(two)).containsExactly("10.0.0.1#2", "10.0.0.1", "fe80::1%a");
@@ -85,10 +85,10 @@ class MaglevTest {
         assertThat(moved(before, after, count / 2)).isLessThan(0.02);
     }
 
-    /** Besides the slots that must move, at most one in ten of all slots moves. */
+    /** At most 10 % of all slots move in addition to those that the new weights require. */
     @ParameterizedTest
     @ValueSource(strings = {"50 30 20 > 50 25 25", "50 50 > 60 40", "25 25 25 25 > 25 25 49 1", "1 99 > 50 50"})
-    void changing_a_weight_moves_few_more_slots_than_it_must(String change) {
+    void changing_a_weight_moves_few_slots_unnecessarily(String change) {
         int[] before = numbers(change.split(" > ")[0]);
         int[] after = numbers(change.split(" > ")[1]);
         int[] old = Maglev.slots(targets(before.length), before, 16411);

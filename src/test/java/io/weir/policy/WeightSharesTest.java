@@ -16,7 +16,7 @@ class WeightSharesTest {
     private static final int GROUPS = 1000;
 
     @Test
-    void the_sum_of_weights_is_preserved_unless_all_targets_are_definitely_out() {
+    void the_sum_of_weights_is_preserved_unless_all_targets_are_firmly_excluded() {
         everyGroup((candidates, effective) -> {
             int whole = candidates.stream().mapToInt(Candidate::weight).sum();
             boolean anyLeft = !candidates.stream().allMatch(Candidate::isFirmlyOut);
@@ -25,7 +25,7 @@ class WeightSharesTest {
     }
 
     @Test
-    void if_all_targets_fail_all_but_the_definitely_excluded_keep_a_share() {
+    void when_all_targets_fail_only_firmly_excluded_ones_lose_their_share() {
         everyGroup((candidates, effective) -> {
             boolean allFailed = candidates.stream().noneMatch(Candidate::isSound);
             for (int i = 0; i < candidates.size(); i++) {

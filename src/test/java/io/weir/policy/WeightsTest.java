@@ -116,7 +116,7 @@ class WeightsTest {
     }
 
     @Test
-    void a_share_that_rounds_to_weight_zero_still_has_parts() {
+    void a_weight_that_rounds_to_zero_keeps_a_nonzero_table_share() {
         assertThat(Weights.effective(candidates("99 1-h1")))
                 .satisfiesExactly(large -> assertThat(large.weight()).isEqualTo(100), trial -> {
                     assertThat(trial.weight()).isZero();
@@ -125,7 +125,7 @@ class WeightsTest {
     }
 
     @Test
-    void unreduced_weights_are_used_as_parts_unchanged() {
+    void table_shares_equal_the_configured_weights_if_none_is_reduced() {
         assertThat(Weights.effective(candidates("50 30-u 20")))
                 .extracting(Effective::parts)
                 .containsExactly(50, 0, 20);
