@@ -79,7 +79,7 @@ public final class AdvertisedAddress {
                 .findFirst();
     }
 
-    /** Connecting a datagram socket sends nothing: it only looks up the route. */
+    /** The local address of the route to a destination. Connecting a datagram socket sends no packet. */
     private static Optional<IpAddress> source(InetSocketAddress to) {
         try (DatagramSocket socket = new DatagramSocket()) {
             socket.connect(to);

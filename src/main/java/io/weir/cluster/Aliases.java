@@ -42,9 +42,7 @@ final class Aliases {
         }
     }
 
-    /**
-     * The advertised address of the member (or this node) that recently answered at an address, or else the argument.
-     */
+    /** Maps a dialed address to that of the member (or this node) that recently answered there, if there is one. */
     PeerAddress resolve(PeerAddress called, long now) {
         Optional<Alias> alias;
         synchronized (this) {

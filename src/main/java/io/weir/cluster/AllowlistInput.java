@@ -77,7 +77,7 @@ final class AllowlistInput implements ObjectInput {
         return object;
     }
 
-    /** In every class but the member record, an int is an element count. Each element takes at least one byte. */
+    /** Except in a member record, an int is an element count, so it cannot exceed the number of bytes left. */
     @Override
     public int readInt() throws IOException {
         int number = in.readInt();

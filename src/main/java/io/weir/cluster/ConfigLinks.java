@@ -12,7 +12,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 
-/** The links over which nodes compare and share their configurations. Nodes of earlier versions have none. */
+/** The links over which nodes compare and share configurations. Earlier versions do not support these links. */
 public final class ConfigLinks {
 
     private final Membership membership;

@@ -130,7 +130,7 @@ final class FlowLinks implements AutoCloseable {
         listener.ifPresent(there -> there.frame(peer, frame));
     }
 
-    /** The replication's view of a route while it is up. */
+    /** The link to a peer as the replication sees it, valid while the connection is up. */
     private record Link(NodeId peer, Route route, FlowKind holds, boolean readsCloseFlags) implements PeerLink {
         @Override
         public boolean offer(byte[] frame) {

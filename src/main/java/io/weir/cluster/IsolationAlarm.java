@@ -10,9 +10,8 @@ final class IsolationAlarm {
 
     enum Change {
         NONE,
-        /** The alarm is raised. */
         ALONE,
-        /** The alarm is cleared. */
+        /** A peer was found, so the alarm is cleared. */
         OVER
     }
 

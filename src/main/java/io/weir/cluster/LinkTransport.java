@@ -31,9 +31,7 @@ import reactor.core.publisher.Sinks;
  */
 final class LinkTransport implements Transport {
 
-    /**
-     * A pseudo seed that stands for the missing peers, so that scalecube always has a node to send its member table to.
-     */
+    /** A dummy seed address. The member table that scalecube sends to it goes to the missing peers. */
     static final String MISSING = "missing:1";
 
     /** Maximum number of queued messages, far more than usual. Further messages are dropped, as on a bad network. */
@@ -111,7 +109,7 @@ final class LinkTransport implements Transport {
     private void send(PeerAddress to, byte[] bytes) {
         PeerAddress own = resolver.apply(to);
         if (own.toString().equals(address)) {
-            return; // a VIP or name of this node
+            return; // the destination is a VIP or a name of this node
         }
         if (stopped || !links.send(DialTarget.at(own), LinkKind.CONTROL, bytes)) {
             throw new IllegalStateException("cannot queue a message to " + to);

@@ -125,7 +125,7 @@ public final class Membership implements AutoCloseable {
                 self, boot, address, Duration.ofNanos(System.nanoTime() - started), hostName, standing.get());
     }
 
-    /** @param present supplies the standing that is sent in each handshake; must not block */
+    /** @param present supplies this node's readiness, which is sent in each handshake; must not block */
     public void reportStanding(Supplier<Identity.Standing> present) {
         standing = present;
     }
@@ -216,7 +216,7 @@ public final class Membership implements AutoCloseable {
         flows.share(exchange);
     }
 
-    /** Changes the keys and requirements of all links. Frames queued for peers that meet them are not lost. */
+    /** Changes the keys and security requirements of all links. Peers that meet the new ones lose no queued frames. */
     public void use(Keyring keyring, Cluster settings) {
         links.use(security(keyring, settings));
     }
@@ -268,7 +268,7 @@ public final class Membership implements AutoCloseable {
         return search.next(present().size() > 1, links);
     }
 
-    /** Why each seed fails to answer. Empty unless this node has had seeds but no peers for a push-pull interval. */
+    /** Why each seed does not answer. Empty unless this node has seeds and found no peer for a push-pull interval. */
     public Optional<String> alone() {
         return search.alone(links);
     }
@@ -283,7 +283,7 @@ public final class Membership implements AutoCloseable {
         }
     }
 
-    /** Called in the order of the events. */
+    /** Opens or closes a node's links after a membership event, and logs it. Events arrive in order. */
     private void follow(MembershipEvent event) {
         switch (event) {
             case MembershipEvent.Joined joined -> flows.to(joined.node(), joined.address());
@@ -291,7 +291,7 @@ public final class Membership implements AutoCloseable {
             case MembershipEvent.Left left -> flows.left(left.node());
             case MembershipEvent.Died died -> {
                 flows.dead(died.node(), present());
-                links.forget(died.boot(), died.address()); // a vanished host never closes its side
+                links.forget(died.boot(), died.address()); // a host that has vanished never closes its connections
             }
             case MembershipEvent.Suspected _, MembershipEvent.Recovered _, MembershipEvent.NameTaken _ -> {
                 // Links stay up: a suspected node may be alive.
@@ -306,7 +306,7 @@ public final class Membership implements AutoCloseable {
         flows.close();
     }
 
-    /** The address of an older node with the same name. If present, this node stays out until it is restarted. */
+    /** The address of an older node with this node's name. If there is one, this node cannot join until it restarts. */
     public Optional<PeerAddress> olderNamesake() {
         return clash.older();
     }

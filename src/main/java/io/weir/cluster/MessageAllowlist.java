@@ -163,8 +163,8 @@ final class MessageAllowlist {
     }
 
     /**
-     * Checks that a message's content and enclosing object match its qualifier. A mismatch would crash scalecube's
-     * thread.
+     * Checks that a message's qualifier (its type name) matches the class of its content and of the enclosing object. A
+     * mismatch would crash scalecube's thread.
      */
     static void requireValid(Message message, Class<?> enclosing) {
         String name = String.valueOf(message.qualifier());

@@ -16,7 +16,7 @@ import java.util.function.Predicate;
  */
 final class MissingPeers {
 
-    /** Addresses tried at once. A cluster with a hundred dead peers must not flood its network. */
+    /** The number of addresses tried at once, limited so that a hundred dead peers do not cause a flood. */
     private static final int AT_ONCE = 2;
 
     private static final int REMEMBERED = 256;
@@ -51,7 +51,7 @@ final class MissingPeers {
         seeds.stream().filter(isOfPeer).forEach(forgottenSeeds::add);
     }
 
-    /** Expects forgotten seeds again, because a peer now has these addresses. */
+    /** Expects an answer from forgotten seeds again, because a peer now uses their addresses. */
     synchronized void expect(Predicate<PeerAddress> isOfPeer) {
         forgottenSeeds.removeIf(isOfPeer);
     }

@@ -14,15 +14,15 @@ final class NameClash {
 
     private static final Logger LOG = LoggerFactory.getLogger(NameClash.class);
 
-    /** A peer's age arrives late by a round trip. Of nodes that started within this time, the lower boot id wins. */
+    /** Start times this close count as equal, because network delay distorts a peer's age. The lower boot id wins. */
     private static final Duration SIMULTANEOUS = Duration.ofSeconds(5);
 
-    /** The other node connects every second. */
+    /** Rate-limits the warning, because the other node reconnects every second. */
     private final LogPause warnings = new LogPause(Duration.ofMinutes(1), System::nanoTime);
 
     private volatile Optional<PeerAddress> older = Optional.empty();
 
-    /** @return true once, if this node must leave the cluster */
+    /** Whether this node must leave the cluster. Returns true only the first time. */
     synchronized boolean mustLeave(Identity self, Identity other) {
         Duration lead = other.age().minus(self.age());
         boolean isOtherOlder = lead.abs().compareTo(SIMULTANEOUS) > 0

@@ -15,9 +15,9 @@ public final class NodeIdFile {
     private NodeIdFile() {}
 
     /**
-     * Reads the name. Without a file, generates a name and writes it.
+     * Reads the node id. If the file is missing, generates an id and writes it.
      *
-     * @throws IllegalStateException if the file cannot be read or written, or has no valid name
+     * @throws IllegalStateException if the file cannot be read or written, or has no valid id
      */
     public static NodeId of(Path file) {
         try {

@@ -18,7 +18,7 @@ public final class NodeNames {
 
     private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname");
 
-    /** Far more than the number of current and former members that are listed. */
+    /** The number of host names to remember, far more than the current and former members that are listed. */
     private static final int REMEMBERED = 1024;
 
     private final SequencedMap<NodeId, String> hosts = new LinkedHashMap<>();

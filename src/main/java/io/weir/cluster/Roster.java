@@ -84,7 +84,7 @@ final class Roster {
 
     List<MembershipEvent> added(NodeId node, UUID boot, PeerAddress address, long now) {
         if (node.equals(self)) {
-            return List.of(); // the name clash is noticed when one connects to the other
+            return List.of(); // a name clash is detected when the two nodes connect
         }
         Instance next = new Instance(node, boot, address, now);
         Instance holder = holders.get(node);
@@ -122,7 +122,7 @@ final class Roster {
                 .ifPresent(start -> start.hasSuccessor = !start.boot.equals(boot));
     }
 
-    /** Declares nodes dead whose restarted process has not joined in time. Called regularly. */
+    /** Declares a restarted node dead if its new process has not joined in time. Called regularly. */
     List<MembershipEvent> expire(long now) {
         List<MembershipEvent> events = new ArrayList<>();
         for (Instance start : List.copyOf(holders.values())) {

@@ -65,7 +65,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
                 readClock());
     }
 
-    /** Sends nothing before {@link #start}. */
+    /** Sends frames through the membership's links and gossip. Sends nothing before {@link #start}. */
     private final class MembershipNetwork implements FactNetwork {
         @Override
         public void gossip(byte[] frame) {
@@ -229,7 +229,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         return locked(() -> exchange.broadcast(decision, readClock()));
     }
 
-    /** @param held tests whether this node has shadows of a peer that no node has claimed yet */
+    /** @param held tests whether this node has replicated flows of a peer that are still unclaimed */
     public void unclaimedFlows(Predicate<NodeId> held) {
         runLocked(() -> exchange.drains().unclaimedFlows(held));
     }

@@ -42,7 +42,7 @@ final class Swim implements AutoCloseable {
 
     static final int SYNC_MILLIS = 1000;
 
-    /** Must cover a round trip, a handshake and scheduling delays, so that a slow answer does not exclude a node. */
+    /** The timeout for fetching a node's metadata. It covers a round trip, a handshake and scheduling delays. */
     private static final int METADATA_MILLIS = 3000;
 
     private static final int LEAVE_ROUNDS = 5;
@@ -110,7 +110,7 @@ final class Swim implements AutoCloseable {
         return Math.toIntExact(duration.toMillis());
     }
 
-    /** scalecube resolves the host name even if it is given an address. */
+    /** Checks that this host's name resolves, because scalecube looks it up even if it is given an address. */
     static void requireHostName() {
         try {
             InetAddress.getLocalHost();
@@ -121,7 +121,7 @@ final class Swim implements AutoCloseable {
         }
     }
 
-    /** The host's name for the error message. It cannot be taken from Java's exception. */
+    /** The host's name for the error message, because Java's exception does not provide it. */
     private static String ownName() {
         return NodeNames.ofThisHost().map(name -> ", " + name + ",").orElse("");
     }

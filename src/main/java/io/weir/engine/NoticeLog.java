@@ -9,7 +9,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs the changes of targets and VIPs, because operators look there first. Changes of weights follow from them and are
+ * Logs state changes of targets and VIPs, because operators check the log first. The resulting changes of weights are
  * not logged.
  */
 public final class NoticeLog {
@@ -84,8 +84,7 @@ public final class NoticeLog {
                         "drain of target " + target + ": " + word(status.state()) + ", " + status.current() + " of "
                                 + Plural.of(status.initial(), "connection") + " left");
             }
-            case Notice.WeightsNotice _, Notice.MemberNotice _ ->
-                new Line(false, ""); // the cluster logs the nodes itself
+            case Notice.WeightsNotice _, Notice.MemberNotice _ -> new Line(false, ""); // the membership has its own log
             case Notice.VipNotice(var instance, var role, var was) ->
                 new Line(
                         role instanceof VipRole.Fault,

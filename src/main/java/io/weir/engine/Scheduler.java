@@ -24,7 +24,7 @@ public final class Scheduler implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Scheduler.class);
 
-    /** Keeps a failing loop from using a whole processor. */
+    /** The pause after a failure, so that a failing loop does not use a whole processor. */
     private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
     /** One run of a task. */
@@ -71,7 +71,7 @@ public final class Scheduler implements AutoCloseable {
             }
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
-        } catch (Error fatal) { // the executor would end the task silently
+        } catch (Error fatal) { // log it, because the executor would end the task silently
             LOG.error("background task {} has stopped", name, fatal);
             throw fatal;
         }

@@ -147,9 +147,7 @@ public record Snapshot(
         OPERATOR
     }
 
-    /**
-     * Whether the proxies are the same objects as these. Most snapshots differ only in counts, and share their proxies.
-     */
+    /** Whether the given list has the very same proxy objects. Snapshots that differ only in counters share them. */
     public boolean hasProxiesOf(List<ProxyStatus> others) {
         if (proxies.size() != others.size()) {
             return false;
@@ -162,7 +160,7 @@ public record Snapshot(
         return true;
     }
 
-    /** The configuration with all changes since it was applied. Empty before the first one. */
+    /** The configuration including all runtime changes. Empty until a configuration has been applied. */
     public Optional<Desired> desired() {
         return settings.map(
                 known -> new Desired(proxies.stream().map(ProxyStatus::proxy).toList(), known));

@@ -18,16 +18,17 @@ final class BucketRequests {
     private final Backoff refused = new Backoff(Duration.ofSeconds(10));
 
     /**
-     * Buckets with a flow that both nodes carry. The interval is slightly longer than the two idle seconds after which
-     * one node gives the flow up.
+     * Buckets with a flow that both nodes forward. A node gives such a flow up after two idle seconds, so the retry
+     * interval is slightly longer than that.
      */
     private final Backoff contested = new Backoff(Duration.ofMillis(2_500));
 
-    /** The contested flows again, by their buckets in this node's own index. */
+    /** The buckets of the same contested flows in this node's own index, which uses a different hash secret. */
     private BitSet contestedHere = new BitSet();
 
     /**
-     * Retries of requests that may keep failing. The interval doubles for the same buckets, and is reset for new ones.
+     * The retry timer for failing requests. The interval doubles if the same buckets fail again, and new buckets reset
+     * it.
      */
     private static final class Backoff {
 
@@ -102,7 +103,7 @@ final class BucketRequests {
         unknown.clear();
     }
 
-    /** Clears the requests for buckets that the peer is now sending. Remaining problems are requested again later. */
+    /** Clears the requests for buckets that the peer is now sending. A bucket that fails again is requested anew. */
     void granted(BitSet buckets) {
         wanted.andNot(buckets);
         unknown.andNot(buckets);
@@ -122,7 +123,7 @@ final class BucketRequests {
         return due;
     }
 
-    /** Returns and clears this node's own buckets with contested flows, once their retry is due. */
+    /** Returns the buckets of this node's contested flows if their retry is due, and clears them. */
     BitSet settle(long now) {
         BitSet buckets = new BitSet();
         if (contested.isDue(now)) {

@@ -47,7 +47,7 @@ final class ChangesWriter {
     private final ByteBuffer targetBytes = ByteBuffer.allocate(LIMIT);
     private final ByteBuffer flowBytes = ByteBuffer.allocate(LIMIT);
 
-    // Created once, because allocating these for each flow would cost more than writing the flow.
+    // These lambdas are created once, because allocating them per flow would cost more than writing the flow.
     private final Consumer<Listener> writeListener = this::write;
     private final Consumer<Endpoint> writeTarget = this::write;
     private final Consumer<Flow.Splice> writeSplice = this::write;
@@ -58,7 +58,7 @@ final class ChangesWriter {
     /** The fields that all flows of a listener share. */
     record Listener(Protocol protocol, Flow.Peer vip, String proxy) {
 
-        // Hand-written, because the generated record methods are slow without the C2 compiler, and run for every flow.
+        // Explicit, because a record's generated methods are slow without the C2 compiler, and run for every flow.
         @Override
         public boolean equals(Object other) {
             return other instanceof Listener that

@@ -7,9 +7,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The replication of a node that does not share flows. It sends SILENCE to each peer, which would otherwise keep the
- * shadows of an earlier process. It repeats SILENCE in answer to each frame (one a second), because the peer may have
- * missed it or may have declared this node dead.
+ * Replaces replication on a node that does not share flows. It sends a SILENCE frame to each peer, so that the peer
+ * drops the flows it replicated from an earlier process. It also answers each frame (one per second) with SILENCE,
+ * because the peer may have missed the first one or may have declared this node dead.
  */
 public final class DisabledReplication implements Replication {
 

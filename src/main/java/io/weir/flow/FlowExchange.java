@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
  * are nanoseconds of a monotonic clock. No method blocks. Not thread-safe.
  *
  * <p>A flow's owner is the last node that reported it as open. {@link ReplicatedFlows} resolves flows that two nodes
- * carry, {@link OrphanedFlows} handles the flows of absent nodes, and {@link VipMoves} handles those of a VIP that has
+ * forward, {@link OrphanedFlows} handles the flows of absent nodes, and {@link VipMoves} handles those of a VIP that has
  * moved.
  */
 final class FlowExchange {
@@ -101,7 +101,9 @@ final class FlowExchange {
         }
     }
 
-    /** This event can arrive after another CPU has reported the flow's end. It must not recreate the flow on the peers. */
+    /**
+     * Sends changed close flags, unless another CPU has already reported the flow's end: the peers would recreate it.
+     */
     void closeFlagsChanged(FlowRecord flow, long at, long now) {
         if (carried.flows().containsAsIs(carried.flows().of(flow))) {
             for (OutgoingStream peer : outgoing.values()) {
@@ -122,8 +124,8 @@ final class FlowExchange {
     }
 
     /**
-     * If a flow replaces an earlier one with the same addresses and ports, peers that cannot hold the new kind of flow
-     * must still learn that the earlier one has closed.
+     * Handles a flow that replaces an earlier one with the same addresses and ports. A peer that does not support the
+     * new flow's kind never receives it, so that peer is told that the earlier flow has closed.
      */
     private void endDisplaced(FlowRecord flow, long at, long now) {
         if (flow.kind() != FlowKind.PLAIN && carried.contains(flow)) {
@@ -204,7 +206,7 @@ final class FlowExchange {
             incoming(peer).requestRestart(now);
             Optional.ofNullable(outgoing.get(peer)).ifPresent(stream -> stream.restart(now));
         } catch (RuntimeException failed) {
-            incoming(peer).requestRestart(now); // it is unknown how much of the frame was applied
+            incoming(peer).requestRestart(now); // the frame may have been applied in part
             throw failed;
         }
     }
@@ -242,8 +244,8 @@ final class FlowExchange {
     }
 
     /**
-     * While a link was down, some of this node's connections may have closed through the peer, whose reports were lost. The endpoint
-     * probes wait until the peer has all flows, because the answers go to the peer if it has the VIP.
+     * Probes idle connections after a link was down, because some may have closed through the peer unnoticed. It waits
+     * until the peer has all flows, because the answers to the probes go to the peer if it has the VIP.
      */
     private void probeAfterReconnect() {
         if (reconnecting.removeIf(peer -> unheld(peer).isPresent())) {
@@ -262,7 +264,7 @@ final class FlowExchange {
         }
     }
 
-    /** Resends all flows, because events of this node's flows were lost. */
+    /** Resends all flows to every peer, because some flow events of this node were lost. */
     void lost(long now) {
         stopSync();
         outgoing.values().forEach(peer -> peer.restart(now));
@@ -273,7 +275,7 @@ final class FlowExchange {
         sync = Optional.empty();
     }
 
-    /** Starts or continues a walk. A walk that only verifies the index is aborted for a peer that needs flows. */
+    /** Starts or continues a walk over the flow table. A mere verification walk is aborted if a peer needs flows. */
     private void sync(long now) {
         if (sync.map(TableSync::hasNoPeers).orElse(true)
                 && now - syncEnded >= SYNC_PAUSE_NANOS
@@ -332,14 +334,14 @@ final class FlowExchange {
                 .orElseGet(own::count); // during the first sync it is unknown which flows a peer has
     }
 
-    /** The number of this node's flows that a peer can never hold; empty until all other flows have been sent to it. */
+    /** How many of this node's flows the peer does not support; empty until all other flows were sent to it. */
     Optional<Long> unheld(NodeId peer) {
         return Optional.ofNullable(outgoing.get(peer))
                 .filter(OutgoingStream::hasSentAll)
                 .map(OutgoingStream::unheld);
     }
 
-    /** The linked peers whose flows this node could not all take over. */
+    /** The linked peers whose flows are not all replicated here. */
     Set<NodeId> incomplete() {
         return links.keySet().stream()
                 .filter(peer -> !incoming(peer).isComplete())

@@ -7,12 +7,12 @@ import io.weir.model.IpAddress;
 import java.util.Arrays;
 
 /**
- * A 64-bit hash of a flow, keyed with a secret that the two comparing nodes share. If it had no secret, clients could
- * choose addresses and ports that collide.
+ * A 64-bit hash of a flow, keyed with a secret that the two comparing nodes share. Without the secret key, clients
+ * could choose addresses and ports that collide.
  *
- * <p>The top 45 bits are the identity (protocol, client, VIP), and their first ten are the bucket. The next 18 bits
- * cover the target, the splice and the mode. They are hashed together with the identity, so that two flows that swap
- * targets do not cancel out in a sum. The lowest bit is zero and free for the caller.
+ * <p>The top 45 bits are the identity (a hash of protocol, client and VIP), and the top ten of those select the bucket.
+ * The next 18 bits hash the target, the splice and the mode together with the identity; otherwise a sum would not
+ * change when two flows swap targets. The lowest bit is zero and free for the caller.
  *
  * <p>With a million flows, the chance of an identity collision is 1 in 64. The two flows are then replicated as one.
  */
@@ -40,17 +40,14 @@ final class FlowFingerprint {
         return both == 0 ? REST + 1 : both; // zero means "no flow"
     }
 
-    /**
-     * The splice, shifted above the port's bits. Zero for a plain flow, to match the fingerprint of versions without
-     * splices.
-     */
+    /** The splice's hash input, shifted past the port. Zero without a splice, for compatibility with older versions. */
     private static long splice(FlowRecord flow) {
         return flow.splice()
                 .map(splice -> (long) splice.offset() << 24 | (long) splice.scales() << 16)
                 .orElse(0L);
     }
 
-    /** Zero for a flow without source translation or direct return, to match the fingerprint of earlier versions. */
+    /** The hash input for source translation or direct return. Zero without them, to match older versions. */
     private static long mode(FlowRecord flow) {
         if (flow.directReturn().isPresent()) {
             DirectReturn way = flow.directReturn().get();

@@ -11,7 +11,7 @@ import java.util.stream.IntStream;
 
 /**
  * A set of flow fingerprints that maintains the XOR and the count of each bucket. Sets with different secrets cannot be
- * compared. A large set takes 11 to 22 bytes a flow off the heap, until it shrinks or {@link #clear} is called.
+ * compared. A large set takes 11 to 22 bytes per flow off the heap, until it shrinks or {@link #clear} is called.
  *
  * <p>For mark and sweep, {@link #begin} starts a generation, and {@link #sweep} removes the flows that have not been
  * put since.
@@ -47,7 +47,7 @@ final class FlowFingerprintSet {
         return FlowFingerprint.of(flow, secret);
     }
 
-    /** The fingerprints of these flows. Their slots are loaded into the cache together, so that the misses overlap. */
+    /** The fingerprints of these flows. Also prefetches their slots, so that the CPU cache misses overlap. */
     long[] of(List<FlowRecord> flows) {
         long[] fingerprints = new long[flows.size()];
         for (int i = 0; i < fingerprints.length; i++) {

@@ -43,13 +43,13 @@ sealed interface FlowFrame {
      */
     record Hello(Head head, long table, long secret) implements OwnerFrame {}
 
-    /** All flows of these buckets follow until {@link End}, mixed with changes of any bucket. */
+    /** Announces that all flows of these buckets follow, up to {@link End}. Changes of any bucket may be mixed in. */
     record Begin(Head head, BitSet buckets) implements OwnerFrame {}
 
     /** Opened and closed flows, in the order of their events. */
     record Changes(Head head, List<Change> changes) implements OwnerFrame {}
 
-    /** The announced buckets are complete. Any flow in them that was not sent no longer exists. */
+    /** Ends the buckets announced by {@link Begin}. A flow of these buckets that was not sent no longer exists. */
     record End(Head head, Digest digest) implements OwnerFrame {}
 
     /** The digest of all flows sent so far. */
@@ -67,15 +67,15 @@ sealed interface FlowFrame {
     /** A flow that the owner has opened or closed. */
     record Change(boolean open, FlowRecord flow) {}
 
-    /** All frames up to this number were applied. */
+    /** Acknowledges that all frames up to this number were applied. */
     record Ack(int stream, int number) implements Answer {}
 
-    /** The digest differs: send the sums of all buckets. */
+    /** Requests the sums of all buckets, because the digests differ. */
     record Differ(int stream) implements Answer {}
 
-    /** Send these buckets again. */
+    /** Asks the owner to send the flows of these buckets again. */
     record Ask(int stream, BitSet buckets) implements Answer {}
 
-    /** The stream cannot be continued: start a new one. */
+    /** Asks the owner to start a new stream, because this one cannot be continued. */
     record Again(int stream) implements Answer {}
 }

@@ -1,6 +1,6 @@
 package io.weir.flow;
 
-/** The second byte of a frame. Numbers are never reused. */
+/** The type of a frame, stored in its second byte. Type numbers are never reused. */
 enum FlowFrameType {
     HELLO(1),
     BEGIN(2),

@@ -20,7 +20,7 @@ import java.util.BitSet;
  */
 final class FlowFrameWriter {
 
-    /** Version 1 computed fingerprints differently. */
+    /** The base version of frames. Version 1 computed fingerprints differently. */
     static final byte VERSION = 2;
 
     /**
@@ -35,7 +35,7 @@ final class FlowFrameWriter {
 
     private FlowFrameWriter() {}
 
-    /** The lowest frame version that can carry this flow. */
+    /** The lowest frame version that can encode this flow. */
     static int versionFor(FlowRecord flow) {
         return flow.closeFlags().isEmpty() ? VERSION + flow.kind().ordinal() : NEWEST_VERSION;
     }

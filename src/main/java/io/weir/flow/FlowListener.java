@@ -4,7 +4,7 @@ package io.weir.flow;
 public interface FlowListener {
 
     /**
-     * The data path confirmed a flow, or promoted or claimed a shadow.
+     * The data path confirmed a new flow, or took over a flow that was replicated from a peer.
      *
      * @param nanos the time of the event, from {@link System#nanoTime}
      */
@@ -13,6 +13,6 @@ public interface FlowListener {
     /** A FIN or an RST of the flow has passed, or an RST has turned out to be forged. */
     void closeFlagsChanged(FlowRecord flow, long nanos);
 
-    /** The data path no longer carries the flow. */
+    /** The flow has ended or is no longer owned by this node. */
     void closed(FlowRecord flow, long nanos);
 }

@@ -8,12 +8,12 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Knows which nodes carry a flow, including this node. It gives each peer's stream access to the other nodes' flows.
+ * Tracks which nodes, including this one, forward a flow. Each peer's stream uses it to see the other nodes' flows.
  *
  * @param own this node's flow table
  * @param carried the index of this node's flows
  * @param givenUp receives each flow that this node gives up to a peer
- * @param sendOpened sends a flow to a peer as an opened one
+ * @param sendOpened sends a flow to a peer as an open event
  */
 record FlowOwners(
         OwnFlows own,
@@ -23,18 +23,17 @@ record FlowOwners(
         Consumer<FlowRecord> givenUp,
         BiConsumer<OutgoingStream, FlowRecord> sendOpened) {
 
-    /** Whether this node carries the flow itself. */
     boolean isOwn(FlowRecord flow) {
         return carried.contains(flow);
     }
 
-    /** The newest kind of flow that a peer can hold. A peer without a link is assumed to have the newest version. */
+    /** The newest kind of flow that a peer supports. A peer without a link is assumed to have the newest version. */
     FlowKind heldBy(NodeId peer) {
         OutgoingStream stream = outgoing.get(peer);
         return stream == null ? FlowKind.NEWEST : stream.holds();
     }
 
-    /** Whether the peer can hold this node's flow with the same addresses and ports. */
+    /** Whether the peer supports the kind of this node's own flow with the same addresses and ports. */
     boolean canHold(NodeId peer, FlowRecord flow) {
         return heldBy(peer).covers(carried.kindOf(flow));
     }
@@ -44,14 +43,14 @@ record FlowOwners(
         return FlowFingerprint.bucket(carried.flows().of(flow));
     }
 
-    /** Reports a flow as closed here, because a peer now carries it. */
+    /** Reports a flow as closed on this node, because a peer now owns it. */
     void giveUp(FlowRecord flow) {
         if (carried.contains(flow)) {
             givenUp.accept(flow);
         }
     }
 
-    /** Resends this node's flow to a peer that has reported a flow with the same addresses and ports as closed. */
+    /** Resends this node's own flow after the peer has reported a close for the same addresses and ports. */
     void resend(NodeId peer, FlowRecord flow) {
         Optional.ofNullable(outgoing.get(peer))
                 .ifPresent(stream -> own.find(flow).ifPresent(found -> sendOpened.accept(stream, found)));

@@ -36,7 +36,10 @@ public record FlowRecord(
         Optional<DirectReturn> directReturn,
         CloseFlags closeFlags) {
 
-    /** Whether the flow is replicated to peers. Flows of loopback clients are not. Every host has the loopback addresses, so a peer could have another flow with the same key. */
+    /**
+     * Whether the flow is replicated to peers. Flows of loopback clients are not, because every host has the same
+     * loopback addresses, so a peer could have a different flow with the same key.
+     */
     public boolean isReplicated() {
         return !client.address().isLoopback();
     }

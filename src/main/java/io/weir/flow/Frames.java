@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/** Reads and writes the fields that the frames of flows, stored clients and facts have in common. All are big-endian. */
+/** Reads and writes the fields that flow, persistence and fact frames have in common. All are big-endian. */
 public final class Frames {
 
     /** The frame is not valid in any version that this node knows. */
@@ -53,7 +53,7 @@ public final class Frames {
     /** Reads a count (2 bytes) and that many elements. */
     public static <T> List<T> list(ByteBuffer in, Function<ByteBuffer, T> element) {
         int count = in.getChar();
-        // Each element has at least seven bytes, so a false count cannot make this list large.
+        // Limit the allocation by the bytes left, because the count may be false. An element has at least 7 bytes.
         List<T> elements = new ArrayList<>(Math.min(count, in.remaining() / 7));
         for (int i = 0; i < count; i++) {
             elements.add(element.apply(in));

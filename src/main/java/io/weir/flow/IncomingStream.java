@@ -46,13 +46,13 @@ final class IncomingStream {
     private long lostAt;
     private final Counts counts = new Counts();
 
-    /** Counted since this process started. */
+    /** The stream's counters since this process started. */
     static final class Counts {
         long bytes;
         long repairs;
         long restarts;
 
-        /** Frames of an initial sync, and repeated HELLO frames while the owner waits to start one. */
+        /** The number of initial sync frames, including HELLO frames repeated while the sync waits to start. */
         long progress;
     }
 
@@ -113,7 +113,7 @@ final class IncomingStream {
         if (state == State.SILENT) {
             return;
         }
-        agreed = false; // while REPAIRING too: the digest in END decides then
+        agreed = false; // during a repair, the digest in its END frame will set this again
         if (state == State.LIVE) {
             answers.accept(new FlowFrame.Differ(stream));
         }
@@ -131,7 +131,7 @@ final class IncomingStream {
         }
         if (state == State.LOST || state == State.SILENT) {
             sendRestartRequest(
-                    frame.stream(), now); // in state SILENT, the SILENCE may have come from an earlier process
+                    frame.stream(), now); // also when SILENT, because an earlier process may have sent the SILENCE
             return;
         }
         if (frame.stream() != stream) {
@@ -186,10 +186,10 @@ final class IncomingStream {
         answers.accept(new FlowFrame.Ack(stream, applied));
     }
 
-    /** The owner stopped replicating: its earlier flows are dropped, and it counts as in sync. */
+    /** Handles SILENCE: the owner stopped replicating, so its flows are dropped and it counts as in sync. */
     private void onSilence() {
         if (state == State.SILENT) {
-            return; // repeated
+            return; // a repeated SILENCE
         }
         flows.sharingStopped();
         leave(State.SILENT);
@@ -210,7 +210,7 @@ final class IncomingStream {
         if (!initial) {
             counts.repairs++;
             if (!agreed && !flows.isOverfull()) {
-                requestRestart(now); // a full sync: the difference is outside the repaired buckets
+                requestRestart(now); // resync everything, because the difference is outside the repaired buckets
             }
         }
     }
@@ -260,7 +260,7 @@ final class IncomingStream {
         asking = !due.isEmpty();
         if (asking) {
             askedAt = now;
-            owners.resend(owner, flows.requests().settle(now)); // either node may have to give up a contested flow
+            owners.resend(owner, flows.requests().settle(now)); // the peer may have to yield a contested flow
             answers.accept(new FlowFrame.Ask(stream, due));
         }
     }

@@ -43,7 +43,7 @@ final class OrphanedFlows {
 
     /**
      * @param shared whether this node has claimed its share
-     * @param tries the remaining attempts to claim all flows, which fails while the flow table is full
+     * @param tries how many more times to try claiming all flows. An attempt fails if the flow table is full
      */
     private record Absentee(boolean shared, int tries, long due) {}
 
@@ -128,11 +128,12 @@ final class OrphanedFlows {
     }
 
     /**
-     * Rendezvous hashing (Thaler and Ravishankar 1998): the node with the highest hash of node and flow wins, so the nodes
-     * agree without messages. This node takes part even if {@code heirs} lacks it.
+     * Whether this node should claim the flow. In rendezvous hashing (Thaler and Ravishankar 1998), the node with the
+     * highest hash of node and flow wins, so no messages are needed. This node competes even if not in {@code heirs}.
      */
     private boolean isOwnShare(FlowRecord flow, List<NodeId> heirs) {
-        // All nodes must compute the same hash, so it has no secret, and leaves out the target, which may differ.
+        // All nodes must compute the same hash, so it uses no secret and ignores the target, on which they may
+        // disagree.
         long identity = FlowFingerprint.identity(FlowFingerprint.of(flow, 0));
         long own = score(identity, self);
         return heirs.stream().noneMatch(other -> {

@@ -18,15 +18,17 @@ import java.util.Deque;
  */
 final class OutgoingStream {
 
-    /** The limit for queued and unacknowledged bytes: ten seconds of changes at 10,000 a second. */
+    /** The limit for queued and unacknowledged bytes: ten seconds of changes at 10,000 per second. */
     static final int MOST_BYTES = 2 << 20;
 
-    /** The walk pauses at this many unacknowledged frames, so that a change never waits behind many of them. */
+    /** The table walk pauses at this many unacknowledged frames, so that live changes are not delayed behind it. */
     private static final int WINDOW = 4;
 
     static final long LINGER_NANOS = 2_000_000;
 
-    /** Flows from a walk are not urgent, and full frames cost both nodes less. */
+    /**
+     * How long flows from a table walk may wait for a frame to fill. They are not urgent, and full frames are cheaper.
+     */
     private static final long WALK_LINGER_NANOS = 100_000_000;
 
     private static final long HELLO_RETRY_NANOS = 1_000_000_000;
@@ -73,7 +75,7 @@ final class OutgoingStream {
      */
     private record Sent(int number, int bytes, int events, long oldest, long openings) {}
 
-    /** Counted since the link came up. */
+    /** The stream's counters since the link came up. */
     static final class Counts {
 
         long bytes;
@@ -114,12 +116,12 @@ final class OutgoingStream {
         return state == State.LIVE || state == State.REPAIRING;
     }
 
-    /** The number of flows that this peer cannot hold. */
+    /** The number of flows whose kind this peer does not support. */
     long unheld() {
         return own.hidden();
     }
 
-    /** The number of opened flows that this peer has not acknowledged, plus those that it cannot hold. */
+    /** The number of opened flows that this peer has not acknowledged, plus those that it does not support. */
     long unacknowledged() {
         return own.hidden() + (underway.isEmpty() && batch.isEmpty() ? 0 : own.openings() - openingsAcknowledged);
     }
@@ -213,14 +215,14 @@ final class OutgoingStream {
         if (state == State.HELLO_SENT && now - lastHello >= HELLO_RETRY_NANOS && queue.isEmpty()) {
             sendHello(now);
         }
-        // A walk for other peers may take long. Without these frames, a waiting peer would declare itself ready.
+        // A walk for other peers may take long. Repeat HELLO, or this peer would stop waiting and declare itself ready.
         if (state == State.WAITING && now - lastHello >= HELLO_RETRY_NANOS && underway.isEmpty()) {
             enqueueHello(now);
         }
         if (state == State.LIVE && now - lastSum >= sumNanos) {
             sendDigest(now);
         }
-        // An idle peer gets a change at once; for a busy peer, changes are collected in one frame.
+        // Send changes at once if no frame is unacknowledged. Otherwise collect them into one frame.
         if (!batch.isEmpty() && (batchEvents > 0 && underway.isEmpty() || now - batchSince >= linger())) {
             flush(now);
         }

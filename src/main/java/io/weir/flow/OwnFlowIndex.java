@@ -9,7 +9,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The fingerprints of the flows that this node carries, from which the digests for peers are computed. The index is
+ * The fingerprints of the flows that this node owns, from which the digests for peers are computed. The index is
  * built from the data path's events and from walks over its table. It is complete once a walk has ended, and stays
  * complete unless an event is lost.
  */
@@ -19,10 +19,10 @@ final class OwnFlowIndex {
 
     private final FlowFingerprintSet flows;
 
-    /** The flows that are not plain, by kind. They are subtracted from the digests for peers that cannot hold them. */
+    /** The flows of each kind other than PLAIN. A peer's digest excludes the kinds that it does not support. */
     private final Map<FlowKind, FlowFingerprintSet> special = new EnumMap<>(FlowKind.class);
 
-    /** Created once, because allocating it for each flow would cost more than indexing the flow. */
+    /** This lambda is created once, because allocating it per flow would cost more than indexing the flow. */
     private final Function<FlowKind, FlowFingerprintSet> makeSpecial;
 
     /** The number of opened flows, by the ordinal of their kind. */
@@ -87,7 +87,7 @@ final class OwnFlowIndex {
         }
     }
 
-    /** Ends the walk, and removes the flows that neither it nor an event has shown: their close events were lost. */
+    /** Ends the walk. Removes flows that neither the walk nor an event has reported; their close events were lost. */
     void end() {
         special.values().forEach(ofKind -> ofKind.sweep(ALL));
         flows.sweep(ALL);
@@ -107,7 +107,7 @@ final class OwnFlowIndex {
         return new View(peer.holds());
     }
 
-    /** The flows that are sent to one peer: those of the kinds that it can hold. */
+    /** The flows that are sent to one peer: those of the kinds that it supports. */
     final class View {
 
         private final FlowKind holds;
@@ -131,7 +131,7 @@ final class OwnFlowIndex {
             return hiddenKinds().mapToInt(FlowFingerprintSet::size).sum();
         }
 
-        /** The number of flows of these kinds that were opened since the start. */
+        /** How many flows of the kinds that the peer supports were opened since this process started. */
         long openings() {
             return Arrays.stream(opened, 0, holds.ordinal() + 1).sum();
         }

@@ -24,14 +24,14 @@ public interface OwnFlows {
     long lost();
 
     /**
-     * The id of the flow table. It changes when the table is recreated, as after a reboot, and stays the same when only
-     * the process restarts. From it, peers can tell whether missing flows have ended or were lost.
+     * The id of the flow table. It changes when the table is recreated, as after a reboot, but not when only the
+     * process restarts. A peer uses it to tell whether flows that are no longer reported have ended or were lost.
      */
     long table();
 
     /**
-     * A walk in slices, so that changes can be sent in between. A flow that is open during the whole walk is seen at
-     * least once; one that opens or closes meanwhile may be missed.
+     * A walk over the table in batches (slices), so that changes can be sent in between. A flow that is open during the
+     * whole walk is seen at least once; one that opens or closes meanwhile may be missed.
      */
     interface Walk extends AutoCloseable {
 

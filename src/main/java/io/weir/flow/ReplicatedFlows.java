@@ -19,32 +19,30 @@ import java.util.function.Predicate;
 /**
  * The flows that one peer reports as its own, and their shadows in this node's kernel. Times are in nanoseconds.
  *
- * <p>If two nodes carry the same flow, the node whose last packet is at least two seconds older gives it up. The margin
- * is needed because packet times have a resolution of one second. So if packets arrive at both nodes, both keep the
- * flow. To decide this, both nodes resend the buckets with such flows at growing intervals. If a peer closes a flow
- * that this node still carries, this node resends it to the peer.
+ * <p>If two nodes forward the same flow, the node whose last packet is at least two seconds older gives it up. The
+ * margin is needed because packet times have a resolution of one second. So if packets arrive at both nodes, both keep
+ * the flow. To compare packet times, both nodes resend the buckets with such flows at growing intervals. If a peer
+ * closes a flow that this node still forwards, this node resends it to the peer.
  *
- * <p>All reported flows are remembered as fingerprints, even those that do not fit into the shadow table, up to twice
- * that table's capacity. An owner that reports more counts as not in sync, and the rest is not requested until it
- * carries fewer flows.
+ * <p>A fingerprint is kept for each reported flow, even if the shadow table is full, up to twice that table's capacity.
+ * An owner that reports more counts as not in sync, and the rest is not requested until it has fewer flows.
  */
 final class ReplicatedFlows {
 
     /** This node gives a flow up if its last packet is at least this much older than the peer's. */
     private static final Duration MARGIN = Duration.ofSeconds(2);
 
-    /** Shorter delays do not matter, because idle times are in whole seconds. */
+    /** Transit delays shorter than this are ignored, because idle times are in whole seconds. */
     private static final long GRAIN_MILLIS = 500;
 
     private static final long DROP_NANOS = Duration.ofSeconds(10).toNanos();
 
     /**
-     * Refused flows are requested again only when 1/16 of the shadow table is free, because each request costs whole
-     * buckets.
+     * Flows that did not fit are requested again only when 1/16 of the table is free, because whole buckets are resent.
      */
     private static final int FREE_PART = 16;
 
-    /** The number of remembered flows, as a multiple of the shadow table's capacity. */
+    /** The maximum number of fingerprints, as a multiple of the shadow table's capacity. */
     private static final int CAPACITY_FACTOR = 2;
 
     /** Shadows that change their owner are handed over in batches of this size, because there may be millions. */
@@ -70,7 +68,7 @@ final class ReplicatedFlows {
     /** Whether the owner reported more flows than are remembered, so that no digest can match. */
     private boolean overfull;
 
-    /** Counted since this process started. */
+    /** The counters for this owner since this process started. */
     static final class Counts {
         long refused;
         long kept;
@@ -88,7 +86,7 @@ final class ReplicatedFlows {
         return counts;
     }
 
-    /** Number of flows that the owner carries. */
+    /** The number of flows that the owner has reported as open. */
     int size() {
         return flows.size();
     }
@@ -97,7 +95,7 @@ final class ReplicatedFlows {
         return flows.digest();
     }
 
-    /** Whether the owner reported more flows than are remembered, and there is still no room to request the rest. */
+    /** Whether the owner exceeded the fingerprint limit, and too few of its flows have ended to request the rest. */
     boolean isOverfull() {
         overfull &= flows.size() > maxRemembered() - maxRemembered() / FREE_PART;
         return overfull;
@@ -113,14 +111,14 @@ final class ReplicatedFlows {
         return flows.containsAsIs(flows.of(flow));
     }
 
-    /** Discards the reports of a dead owner. If it returns, its table id shows whether it still has its flows. */
+    /** Discards a dead owner's reports. If it returns, its table id will show whether its flows have survived. */
     void dead() {
         flows.clear();
         hasOldShadows = true;
         unreported = false;
     }
 
-    /** The owner stopped replicating: removes its shadows, except those that another peer carries. */
+    /** Removes the shadows of an owner that stopped replicating, except for flows that another peer also reports. */
     void sharingStopped() {
         flows.clear();
         requests = new BucketRequests();
@@ -198,7 +196,7 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Handles the shadows that the owner no longer reports. If another peer carries the flow, that peer becomes the
+     * Handles the shadows that the owner no longer reports. If another peer reports the flow, that peer becomes the
      * owner. If the owner lost its flow table, the flow is still open, and this node claims it. Otherwise the flow has
      * ended, and its shadow is removed.
      *
@@ -230,7 +228,7 @@ final class ReplicatedFlows {
                             shadows.handOver(owner, peer, others.remove(peer));
                         }
                     },
-                    // another peer's report of an earlier connection on this port may have been ignored
+                    // another peer's report for this port may have been ignored in favor of this flow
                     () -> owners.requestFromOthers(owner, flow));
             return other.isEmpty();
         };
@@ -337,12 +335,12 @@ final class ReplicatedFlows {
         handOver(others);
     }
 
-    /** Makes the peers that carry these flows the owners of the shadows. */
+    /** Transfers shadows to the other peers that report the same flows. */
     private void handOver(Map<NodeId, List<FlowRecord>> others) {
         others.forEach((other, carried) -> shadows.handOver(owner, other, carried));
     }
 
-    /** @param both the open flows that this node also carries */
+    /** @param both the open flows that this node forwards too */
     private void put(List<FlowRecord> open, List<FlowRecord> both, long now) {
         Result result = shadows.put(owner, open);
         counts.refused += result.refused().size();
@@ -350,7 +348,7 @@ final class ReplicatedFlows {
         counts.unknown += result.unknown().size();
         result.refused().forEach(flow -> requests.refused(flows.of(flow), now));
         result.unknown().forEach(flow -> requests.unknown(flows.of(flow)));
-        // If the owner cannot hold this node's flow, it never gives up its own, so asking again is useless.
+        // An owner that does not support this node's flow never receives it and never yields, so do not ask again.
         result.kept().stream()
                 .filter(flow -> owners.canHold(owner, flow))
                 .forEach(flow -> requests.contested(flows.of(flow), owners.ownBucket(flow), now));

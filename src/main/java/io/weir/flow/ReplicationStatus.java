@@ -12,7 +12,7 @@ import java.util.TreeMap;
  *
  * @param peers the linked peers, and absent peers that still have shadows here
  * @param inSync whether this node has all flows of all linked peers
- * @param own the number of flows that this node carries and replicates; zero without a peer
+ * @param own the number of flows that this node owns and replicates; zero without a peer
  * @param shadows the number of peers' flows that are replicated here
  * @param capacity the maximum number of shadows
  * @param unprotected the number of this node's flows that no live peer has acknowledged yet
@@ -55,7 +55,7 @@ public record ReplicationStatus(
      * @param restarts the number of restarted streams, in both directions
      * @param repairs how often the peer has resent some of its flows
      * @param refused the number of the peer's flows that did not fit into the shadow table
-     * @param kept the number of the peer's flows that this node also carried and kept
+     * @param kept the number of the peer's flows that this node also forwarded and kept
      * @param unknown the number of the peer's flows whose target is not configured here
      */
     public record Peer(

@@ -27,7 +27,7 @@ public final class ReplicationThread implements Replication, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicationThread.class);
 
-    /** One second of events at 16,000 new connections a second with four events each, about 10 MB. */
+    /** The event queue's capacity, about 10 MB: one second of 16,000 new connections with four events each. */
     private static final int EVENTS = 65_536;
 
     private static final int FRAMES = 64;
@@ -75,8 +75,8 @@ public final class ReplicationThread implements Replication, AutoCloseable {
     }
 
     /**
-     * A counter that rises while peers send their initial sync, or announce that they will. Later changes and digests
-     * do not count.
+     * A counter that rises while peers send or announce their initial sync. Later changes and digests do not increase
+     * it.
      */
     public long progress() {
         return progress;

@@ -7,8 +7,9 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The shadows in this node's kernel: replicated flows of peers. Each shadow has one owner and no timeout. It stays
- * until it is removed, promoted by a packet, or claimed. Shadows outlive the process. Called by one thread.
+ * The shadows in this node's kernel: replicated flows of peers. Each has one owner and no timeout. It stays until it is
+ * removed, or becomes this node's own flow through a packet or a claim. Shadows outlive the process. Called by one
+ * thread.
  */
 public interface Shadows {
 
@@ -16,7 +17,7 @@ public interface Shadows {
      * Stores flows of a peer as shadows. Two flows with the same addresses and ports but different targets or splices
      * are different connections, and the one that was confirmed later wins.
      *
-     * <p>Otherwise an existing shadow is replaced, even if another peer owns it. A flow that this node carries itself
+     * <p>Otherwise an existing shadow is replaced, even if another peer owns it. A flow that this node owns itself
      * is kept if its idle time is less than the record's, or less than two seconds. If not, this node gives it up, and
      * it becomes the peer's shadow.
      */
@@ -26,7 +27,7 @@ public interface Shadows {
     void remove(NodeId owner, List<FlowRecord> flows);
 
     /**
-     * Changes the owner of shadows to another node that carries the same flows. Ignores flows that {@code from} does
+     * Changes the owner of shadows to another node that forwards the same flows. Ignores flows that {@code from} does
      * not own here or that have another target or splice.
      */
     void handOver(NodeId from, NodeId to, List<FlowRecord> flows);
@@ -41,7 +42,7 @@ public interface Shadows {
 
     /**
      * Turns matching shadows of this owner into this node's own flows, because the owner is gone. Each starts with its
-     * full timeout and causes an opened event. If this node already carries the flow, only the shadow is removed.
+     * full timeout and causes an opened event. If this node already owns the flow, only the shadow is removed.
      *
      * @return number of flows that this node took over
      */

@@ -28,7 +28,7 @@ final class TableSync implements AutoCloseable {
     }
 
     /**
-     * Sends the next slice, if all peers have room for it.
+     * Sends the next batch of flows, if every peer's send window has space.
      *
      * @return whether the walk continues
      */
@@ -64,7 +64,7 @@ final class TableSync implements AutoCloseable {
         return peers.isEmpty();
     }
 
-    /** Whether all peers have room for the next slice. */
+    /** Whether every peer's send window has space for the next batch of flows. */
     boolean canStep() {
         return peers.stream().allMatch(peer -> !peer.isSyncing() || peer.hasRoom());
     }

@@ -2,7 +2,7 @@ package io.weir.flow;
 
 /**
  * Estimates how late a frame arrived. The sender's clock has an unknown offset, so the delay is measured against the
- * fastest frame so far. That minimum grows by 1/10,000 of the elapsed time, which is more than clocks drift.
+ * fastest frame so far. To allow for clock drift, that baseline is raised by 1/10,000 of the elapsed time.
  */
 final class TransitDelay {
 
@@ -26,7 +26,7 @@ final class TransitDelay {
             fastest = now;
             crept = now;
         }
-        sender += sent - lastSent; // correct across a wrap of the low 32 bits
+        sender += sent - lastSent; // the int difference is correct even if the clock has wrapped
         lastSent = sent;
         long steps = (now - crept) / CREEP;
         crept += steps * CREEP;

@@ -19,8 +19,8 @@ import java.util.Set;
 final class VipMoves {
 
     /**
-     * Gives the neighbours time to learn of the move. Also, a former owner gives up a flow only after two idle seconds;
-     * see {@link ReplicatedFlows}.
+     * The delay after a move. Neighbours must learn of it, and the former owner gives up a flow only after two idle
+     * seconds; see {@link ReplicatedFlows}.
      */
     static final Duration DELAY = Duration.ofSeconds(3);
 
@@ -64,7 +64,7 @@ final class VipMoves {
         }
     }
 
-    /** Closed connections are left to their owner, so that only one node logs them. */
+    /** Whether a flow moves here with its VIP. Closed ones stay with their owner, so that only one node logs them. */
     private boolean hasMovedHere(FlowRecord flow) {
         return flow.protocol() == Protocol.TCP
                 && flow.closeFlags().isOpen()

@@ -36,7 +36,7 @@ class AllowlistCodecTest {
     private final List<Sighting> sightings = new ArrayList<>();
     private final AllowlistCodec codec = new AllowlistCodec(sightings::add);
 
-    /** scalecube's message classes are not public. */
+    /** Creates an object by reflection, because scalecube's message classes are not public. */
     private static Object of(String type, Class<?>[] parameters, Object... arguments) {
         try {
             Constructor<?> constructor =

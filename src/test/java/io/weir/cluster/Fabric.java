@@ -31,7 +31,7 @@ public final class Fabric implements AutoCloseable {
 
     public static final Keyring KEYS = Keyring.parse("keys", "01".repeat(32));
 
-    /** A node is declared dead after 2 or 3 times 3 × 250 ms. */
+    /** With these settings, a node is declared dead after 1.5 s among 2 or 3 nodes, and after 2.25 s among 4 to 7. */
     static final Detection QUICK = new Detection(Duration.ofMillis(250), Duration.ofMillis(150), 2, 3);
 
     private static final Gossip GOSSIP =
@@ -39,7 +39,7 @@ public final class Fabric implements AutoCloseable {
 
     private static final int PORT = 7946;
 
-    /** A random network, so that concurrent tests do not collide. */
+    /** A random loopback subnet, so that concurrent tests do not collide. */
     private final String net = "127." + ThreadLocalRandom.current().nextInt(1, 250) + "."
             + ThreadLocalRandom.current().nextInt(250) + ".";
 
@@ -97,7 +97,7 @@ public final class Fabric implements AutoCloseable {
         return membership;
     }
 
-    /** Opens the links of a newer node that uses another node's name and is not a member. */
+    /** Opens the links of a node that is not a member and uses the name of an older node. */
     Links strange(int node, NodeId name) throws IOException {
         Identity identity = new Identity(
                 name, new UUID(Long.MAX_VALUE, 0), new PeerAddress(net + (100 + node), PORT), Duration.ZERO);
@@ -150,7 +150,7 @@ public final class Fabric implements AutoCloseable {
         return wires.connections();
     }
 
-    /** Redirects new connections to the first node's address to the second node. */
+    /** Redirects new connections from the first node to the second node. */
     void redirect(int one, int other) {
         wires.redirect(net + (100 + one), net + other);
     }

@@ -119,7 +119,7 @@ class MembershipTest {
         }
     }
 
-    /** A second connection to the node would close the first, over and over. */
+    /** A second connection to the same node would close the first, and the two would replace each other forever. */
     @Test
     void a_seed_that_is_an_alias_of_a_member_causes_no_connections_after_joining() throws IOException {
         try (Fabric fabric = new Fabric(3)) {
@@ -141,7 +141,7 @@ class MembershipTest {
     }
 
     @Test
-    void a_partitioned_cluster_reunites_after_the_parts_declared_each_other_dead() throws IOException {
+    void a_partitioned_cluster_reunites_after_both_sides_declared_each_other_dead() throws IOException {
         try (Fabric fabric = new Fabric(3)) {
             for (int i = 1; i <= 3; i++) {
                 fabric.start(i);
@@ -190,7 +190,7 @@ class MembershipTest {
             fabric.start(2);
             Await.until("both have joined", () -> fabric.agree(1, 2));
             Membership later = fabric.start(3, Fabric.name(1), Fabric.KEYS, Fabric.QUICK);
-            // Nodes that start within seconds are ranked by boot id, so either may be excluded.
+            // If two nodes start within seconds, their random boot ids decide, so either one may be excluded.
             Await.until(
                     "one of them stays out",
                     () -> later.olderNamesake().isPresent()

@@ -57,7 +57,7 @@ class NodeNamesTest {
     }
 
     @Test
-    void an_id_that_an_operator_wrote_is_not_generated() {
+    void an_id_chosen_by_an_operator_does_not_count_as_generated() {
         assertThat(NodeIdFile.isGenerated(new NodeId(UUID.randomUUID().toString())))
                 .isTrue();
         assertThat(NodeIdFile.isGenerated(CHOSEN)).isFalse();

@@ -91,7 +91,7 @@ class RosterTest {
     }
 
     @Test
-    void a_restart_at_the_same_address_replaces_the_old_process_without_a_death() {
+    void a_restart_at_the_same_address_replaces_the_old_process_without_declaring_it_dead() {
         peers.added(LB2, BOOT, HERE, 0);
         assertThat(peers.added(LB2, LATER, HERE, 0)).containsExactly(new Restarted(LB2, LATER, HERE));
         assertThat(peers.removed(BOOT, 0)).isEmpty();

@@ -41,7 +41,7 @@ class SharedFactsTest {
     private final List<Node> nodes = new ArrayList<>();
     private Fabric fabric;
 
-    /** A node with all parts that share facts. */
+    /** A node with the components that are needed to share facts. */
     private static final class Node implements AutoCloseable {
         private final AtomicLong connections = new AtomicLong();
         private final Set<ProxyTarget> checkedAnew = ConcurrentHashMap.newKeySet();

@@ -95,7 +95,9 @@ class SchedulerTest {
         assertThat(ended).isTrue();
     }
 
-    /** A new platform thread inherits the network namespace from the same parent as its inheritable thread-locals. */
+    /**
+     * A thread inherits its network namespace and its thread-locals from the same parent, so testing one covers both.
+     */
     @Test
     void a_task_runs_on_a_platform_thread_that_is_a_child_of_the_thread_that_added_it() {
         InheritableThreadLocal<String> parent = new InheritableThreadLocal<>();

@@ -90,7 +90,7 @@ class CloseFlagsTest {
                 head, List.of(new FlowFrame.Change(true, Flows.numbered(1).withCloseFlags(BOTH_FINS))));
         byte[] expected = HexFormat.of().parseHex(HexFormat.of().formatHex(FlowFrameWriter.write(open)) + "03");
         expected[0] = 6;
-        expected[expected.length - 20] = 32; // the flow's flag byte; the flow has 19 bytes without the close flags
+        expected[expected.length - 20] = 32; // the flow's first byte; without close flags, a flow is 19 bytes long
 
         assertThat(FlowFrameWriter.write(closed)).isEqualTo(expected);
         assertThat(FlowFrameReader.read(expected)).isEqualTo(closed);

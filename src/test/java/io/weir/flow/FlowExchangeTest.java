@@ -87,7 +87,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void after_a_comparison_a_node_is_out_of_sync_until_the_difference_is_repaired() {
+    void a_node_is_out_of_sync_from_a_digest_mismatch_until_its_repair() {
         nodes.run(Duration.ofMillis(500));
         openWithLostEvent(one, 1);
         nodes.compare(two);
@@ -209,7 +209,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void flows_beyond_the_remembered_limit_are_not_requested_until_the_owner_has_fewer() {
+    void flows_beyond_the_fingerprint_limit_are_not_requested_until_the_owner_has_fewer() {
         two.tables.capacity = 100;
         IntStream.range(0, 1_000).forEach(one::open);
         nodes.run(Duration.ofSeconds(10));
@@ -231,7 +231,7 @@ class FlowExchangeTest {
         one.open(1);
         nodes.run(Duration.ofMinutes(10));
 
-        // After 10, 20, 40, 80 seconds, and then every 160.
+        // The retries come after 10, 20, 40 and 80 seconds, and then every 160 seconds.
         assertThat(nodes.status(two).peers().get(one.id).repairs()).isEqualTo(6);
         assertThat(two.exchange.isInSync()).isTrue();
     }
@@ -301,7 +301,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void shadows_pass_to_another_carrier_when_their_owner_stops_sharing() {
+    void shadows_pass_to_another_forwarding_node_when_their_owner_stops_sharing() {
         SideBySide.Node third = nodes.add("lb-3");
         nodes.carry(one, 3_000);
         IntStream.range(0, 3_000).forEach(two::packet);
@@ -316,7 +316,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void a_second_joiner_makes_progress_while_it_waits_for_the_walk_of_the_first() {
+    void a_joining_peer_sees_progress_while_another_peer_is_synced_first() {
         SideBySide cluster = new SideBySide();
         SideBySide.Node carrier = cluster.add("lb-1");
         IntStream.range(0, 20_000).forEach(carrier::open);

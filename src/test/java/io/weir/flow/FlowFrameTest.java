@@ -147,7 +147,7 @@ class FlowFrameTest {
     }
 
     @Test
-    void a_full_frame_fits_the_links_of_released_nodes() {
+    void a_full_frame_is_within_the_size_limit_of_released_versions() {
         ChangesWriter writer = new ChangesWriter();
         int flows = 0;
         while (writer.add(true, Flows.numbered(flows))) {

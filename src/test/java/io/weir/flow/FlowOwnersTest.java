@@ -37,12 +37,12 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_shadow_passes_to_another_carrier_when_its_owner_stops_sharing() {
+    void a_shadow_passes_to_another_forwarding_node_when_its_owner_stops_sharing() {
         SideBySide.Node three = nodes.add("lb-3");
         nodes.carry(one, 100);
         for (int second = 0; second < 3; second++) {
             three.packet(7);
-            one.packet(7); // so both carry it, and the last one that reported it counts as the owner
+            one.packet(7); // both nodes forward the flow; the last one to report it is the owner
             nodes.run(Duration.ofSeconds(1));
         }
         nodes.leave(one);
@@ -128,7 +128,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_carrier_resends_a_flow_to_the_node_that_closed_it() {
+    void a_node_that_still_forwards_a_flow_resends_it_to_the_peer_that_closed_it() {
         one.open(1);
         nodes.run(Duration.ofSeconds(1));
         two.packet(1);

@@ -23,7 +23,7 @@ class FlowSimulationTest {
 
     private static final int CASES = 500;
 
-    /** A few ticks and the network's delay. */
+    /** The maximum replication lag: a few ticks plus the network's delay. */
     private static final int LAG_MS = 100;
 
     @Test
@@ -42,7 +42,7 @@ class FlowSimulationTest {
     }
 
     @Test
-    void no_flow_is_carried_twice_when_nodes_leave_cleanly_and_return() {
+    void no_flow_has_two_owners_when_nodes_leave_cleanly_and_return() {
         Seed.times(CASES, FlowSimulationTest::cleanRestarts);
     }
 
@@ -51,7 +51,7 @@ class FlowSimulationTest {
         Seed.times(CASES, FlowSimulationTest::departure);
     }
 
-    /** The next random number shows whether the two runs had the same history. */
+    /** Two runs have the same history if their generators end up returning the same random number. */
     @Test
     void the_same_seed_gives_the_same_simulation() {
         long first = Seed.pick();
@@ -114,7 +114,7 @@ class FlowSimulationTest {
         return deaths.stream().noneMatch(death -> death >= conversation.opened && death - conversation.opened < LAG_MS);
     }
 
-    /** Packets still pass a data path whose process is stopped. */
+    /** Simulates clean restarts. The data path keeps forwarding while its process is stopped. */
     private static void cleanRestarts(Random random) {
         World world = world(random, 50);
         Site site = new Site(world, 2 + random.nextInt(2), Duration.ofMinutes(5), LAG_MS);
@@ -164,7 +164,7 @@ class FlowSimulationTest {
                 .allMatch(node -> site.tables(node).count(gone) == 0);
     }
 
-    /** The nodes that carry each open connection. */
+    /** The nodes that own each open connection. */
     private static List<List<NodeId>> carriers(Site site, Set<NodeId> nodes) {
         return site.conversations().stream()
                 .filter(conversation -> !conversation.over)

@@ -105,7 +105,7 @@ class IncomingStreamTest {
     }
 
     @Test
-    void a_first_sync_makes_few_table_calls_and_no_walk() {
+    void the_initial_sync_writes_in_batches_and_does_not_scan_the_shadow_table() {
         begin();
         open(1_000);
         receive(new FlowFrame.End(head(), stream.flows().digest()));
@@ -116,7 +116,7 @@ class IncomingStreamTest {
     }
 
     @Test
-    void only_the_frames_of_a_first_sync_are_progress() {
+    void only_frames_of_the_initial_sync_count_as_progress() {
         begin();
         open(1);
         open(1);

@@ -273,7 +273,7 @@ final class ModelTables implements OwnFlows, Shadows {
         return idle.compareTo(flow.idle()) < 0 || idle.compareTo(Duration.ofSeconds(2)) < 0;
     }
 
-    /** Whether another peer holds a later connection of the same port. */
+    /** Whether another peer has reported a newer connection with the same addresses and ports. */
     private boolean isOutdated(NodeId owner, FlowRecord flow) {
         Shadow shadow = shadows.get(Key.of(flow));
         return shadow != null

@@ -7,7 +7,7 @@ import io.weir.model.Endpoint;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** A client reuses a port, while a node that was absent still holds the earlier connection of that port. */
+/** A client reuses a port, while a node that was offline still has the earlier connection from that port. */
 class PortReuseTest {
 
     private static final String EARLIER = "10.1.0.5:8080";
@@ -17,7 +17,7 @@ class PortReuseTest {
     private final SideBySide.Node one = nodes.add("lb-1");
     private final SideBySide.Node other = nodes.add("lb-3");
 
-    /** Opens the later connection, whose owner is absent when the earlier connection is reported again. */
+    /** Opens a second connection from the same port, on a node that is offline when the first one is reported again. */
     private SideBySide.Node openLater() {
         other.open(1, EARLIER);
         nodes.run(Duration.ofSeconds(1));

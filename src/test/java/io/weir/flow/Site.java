@@ -38,7 +38,7 @@ final class Site {
     private long tables;
     private long lives;
 
-    /** The seed of the routers' hash. Below 2, all packets go to one node. */
+    /** The seed of the routers' ECMP hash. If it is 0 or 1, all packets go to one node. */
     private int shuffle;
 
     /** A client's connection, as the client sees it. */
@@ -129,7 +129,7 @@ final class Site {
         shuffle = world.random().nextInt(4);
     }
 
-    /** A rebooted host gets packets only after it has been in sync with all other nodes for a second. */
+    /** Whether a node receives packets. After a reboot, it must first be in sync with all other nodes for a second. */
     private boolean forwards(NodeId id) {
         return !unready.contains(id) && (world.process(id).isPresent() || !hostDies.contains(id));
     }
@@ -165,7 +165,7 @@ final class Site {
         return Optional.of(forwarding.get(place % forwarding.size()));
     }
 
-    /** Records which nodes have the connection after the lag. They must never send it to another target. */
+    /** Records which nodes have the connection after the replication lag. They must never send it to another target. */
     private void recordReplicas(Conversation conversation) {
         world.in(
                 lagMs,

@@ -41,7 +41,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void spliced_flows_that_no_peer_can_hold_count_as_unprotected() {
+    void spliced_flows_that_no_peer_supports_count_as_unprotected() {
         one.open(1);
         one.splice(2, 7);
         nodes.run(MOMENT);
@@ -62,7 +62,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void a_port_reused_between_plain_and_spliced_flows_without_a_close_needs_no_repair() {
+    void replacing_a_plain_flow_by_a_spliced_one_or_vice_versa_needs_no_resync() {
         one.open(1);
         nodes.run(MOMENT);
         one.tables.own.clear();

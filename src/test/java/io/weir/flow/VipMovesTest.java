@@ -40,7 +40,7 @@ class VipMovesTest {
     }
 
     @Test
-    void neither_another_address_nor_a_vip_that_has_left_again_moves_a_connection() {
+    void no_connection_is_claimed_for_an_unrelated_address_or_a_briefly_held_vip() {
         hasAddresses(backup, VIP);
         hasAddresses(backup, IpAddress.parse("192.0.2.81"));
         nodes.run(VipMoves.DELAY.plus(MOMENT));

@@ -13,16 +13,16 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
- * When only two of several nodes check a target, its failure must be found as fast as when all check it, also while nodes die and
- * join.
+ * Tests divided health checks. If only two nodes check a target, its failure must be found as fast as if all did, even
+ * while nodes die and join.
  */
 class CheckShareSimulationTest {
 
     private static final int CHECKERS = 2;
 
     /**
-     * Two failed checks, one second apart, plus the time to notify the peers. The previous check may have run just
-     * before the failure.
+     * The time to detect a failure: up to a second until the next check, a second failed check, and notifying the
+     * peers.
      */
     private static final int DETECTED_MS = 3_500;
 

@@ -25,7 +25,10 @@ final class FactCluster {
 
     private static final int TICK_MS = 150;
 
-    /** Two exchanges with a peer, and the time to connect, to declare deaths and to test open circuits. */
+    /**
+     * The time until all nodes agree: two digest exchanges, plus time to connect, declare deaths and retry open
+     * circuits.
+     */
     private static final long UNTIL_AGREED_MS = 2 * FactNode.PUSH_PULL.toMillis() + 14_000;
 
     private final World world;

@@ -184,7 +184,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void drains_and_overrides_survive_a_full_restart_and_a_stale_node_revives_none() {
+    void drains_and_overrides_survive_a_cluster_restart_and_undone_ones_do_not_return() {
         Seed.times(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             cluster.world().faults(new Faults(0.3, 0.2, 100, 100));

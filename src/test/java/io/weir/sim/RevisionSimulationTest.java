@@ -329,7 +329,7 @@ class RevisionSimulationTest {
     }
 
     @Test
-    void a_joining_node_reports_no_confirmation_or_split_that_is_settled() {
+    void a_joining_node_does_not_report_confirmed_revisions_or_resolved_splits() {
         Run run = new Run(4, 2);
         run.world.partition(Set.of(new NodeId("n0")));
         run.world.run(4_000);

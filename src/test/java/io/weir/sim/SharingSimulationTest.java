@@ -37,7 +37,7 @@ class SharingSimulationTest {
     }
 
     @Test
-    void a_node_that_stops_sharing_drains_undoes_its_peers_drains_and_is_not_waited_for() {
+    void a_node_with_drain_sharing_disabled_ignores_peers_drains_and_does_not_delay_them() {
         Seed.times(100, random -> {
             FactCluster cluster = three(random);
             cluster.drain(ONE, TARGET);
@@ -106,7 +106,7 @@ class SharingSimulationTest {
             assertThat(cluster.nodes()).noneMatch(node -> node.knowsFailure(TARGET));
             assertThat(healthy(cluster)).containsExactly(false, true, true);
 
-            cluster.world().faults(new Faults(0, 0, 200, 100)); // gossip overtakes the frames of the links
+            cluster.world().faults(new Faults(0, 0, 200, 100)); // gossip can arrive before direct frames
             cluster.plan().share(witness, true, true, true);
             cluster.world().run(3_000);
             assertThat(cluster.nodes()).allMatch(node -> node.knowsFailure(TARGET));
@@ -115,7 +115,7 @@ class SharingSimulationTest {
     }
 
     @Test
-    void a_node_that_stops_sharing_health_keeps_only_its_own_overrides_and_sends_them_on_resuming() {
+    void pausing_health_sharing_keeps_only_local_overrides_and_resuming_sends_them() {
         Seed.times(100, random -> {
             FactCluster cluster = three(random);
             ProxyTarget other = FactPlan.TARGETS.get(1);

@@ -153,7 +153,7 @@ final class SimHost implements Host {
             return false;
         }
         if (link.broken) {
-            link.underWay.merge(lane, 1, Integer::sum); // fills up, because nothing takes frames out any more
+            link.underWay.merge(lane, 1, Integer::sum); // the queue fills up, because a broken link delivers nothing
             return true;
         }
         long arrival = Math.max(link.lastArrival.getOrDefault(lane, 0L), world.time() + world.delay());

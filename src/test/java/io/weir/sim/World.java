@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  */
 public final class World {
 
-    /** 2026, so that a clock that jumps back is still after 1970. */
+    /** The wall clock's start time, in 2026, so that a clock that jumps back is still after 1970. */
     private static final long EPOCH = 1_770_000_000_000L;
 
     /** The shortest and the longest time until a missing peer is declared dead. */

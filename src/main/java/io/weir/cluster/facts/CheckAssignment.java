@@ -64,14 +64,14 @@ final class CheckAssignment {
         return fingerprint != before;
     }
 
-    /** Hashes text, because hash codes of records and enums differ between processes. */
+    /** Hashes a check's text form, because hash codes of records and enums differ between processes. */
     private static long fingerprint(ProxyTarget target, HealthCheck check) {
         byte[] text =
                 (target.proxy() + "\n" + target.endpoint() + "\n" + check.identity()).getBytes(StandardCharsets.UTF_8);
         return Buckets.fingerprint(text, text.length);
     }
 
-    /** Nodes with the same fingerprint divide their checks. */
+    /** A hash of this node's checks. Only nodes with the same hash divide the checks among themselves. */
     long fingerprint() {
         return fingerprint;
     }
@@ -124,12 +124,12 @@ final class CheckAssignment {
         return Optional.ofNullable(checks.get(target));
     }
 
-    /** The targets that only other nodes check, each with its checkers. */
+    /** The targets that only other nodes check, each with the nodes that check it. */
     Map<ProxyTarget, Set<NodeId>> elsewhere() {
         return elsewhere;
     }
 
-    /** Whether a live peer checks a target. True if unknown, as for peers that do not divide their checks. */
+    /** Whether a live peer checks a target. If that is unknown, as when the peer does not divide checks, true. */
     boolean mayCheck(NodeId peer, ProxyTarget target) {
         Set<NodeId> nodes = nodes();
         return !checks.containsKey(target)

@@ -17,12 +17,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
-/** Lists the decisions that are in effect on this node, for when it starts sharing them with peers. */
+/** Lists the decisions that are in effect on this node. They are sent to the peers when sharing is enabled. */
 final class CurrentDecisions {
 
     private CurrentDecisions() {}
 
-    /** The decisions of these kinds that the cluster lacks. A drain or open circuit that it knows is not started again. */
+    /** The decisions of these kinds, except drains and open circuits that the cluster already has in effect. */
     static List<Decision> unreported(Conditions conditions, Set<SharedFact.Kind> kinds, FactStore store) {
         return of(conditions).stream()
                 .filter(decision -> kinds.contains(decision.kind()))
@@ -47,7 +47,7 @@ final class CurrentDecisions {
         });
         conditions.circuits().forEach((target, circuit) -> {
             if (circuit instanceof Circuit.Open open
-                    && open.held()) { // other circuits may have been opened by failed checks
+                    && open.held()) { // share only circuits that the operator has opened
                 decisions.add(new Decision.Opened(target, true, open.why()));
             }
         });

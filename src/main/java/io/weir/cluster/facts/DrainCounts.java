@@ -14,8 +14,8 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * The remaining connections to drained targets, on this node and on its peers. Counts belong to the current drain;
- * those of earlier drains are ignored.
+ * The remaining connections to drained targets, on this node and on its peers. Only counts for a target's current drain
+ * are kept; counts for its earlier drains are ignored.
  */
 final class DrainCounts {
 

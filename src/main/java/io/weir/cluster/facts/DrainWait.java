@@ -16,16 +16,16 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Tracks which nodes a drain waits for and how many connections each has left. Sends this node's counts to the peers
- * and receives theirs.
+ * Tracks the nodes that a drain must wait for, and how many connections each has left. Sends this node's counts to the
+ * peers and receives theirs.
  *
- * <p>The connections of a dead or departed node are still open. Live nodes count them only after claiming them or
- * receiving their packets. So a drain keeps that node's last count until this node has no unclaimed shadows of it, and
- * for a hold time after that.
+ * <p>The connections of a dead or departed node are still open, but a live node counts one only after claiming it or
+ * receiving its packets. So a drain keeps using the absent node's last count until all of its replicated flows here are
+ * claimed, and for a hold time after that.
  */
 public final class DrainWait {
 
-    /** Minimum hold time. It covers the reporting of claims, and the spread in when nodes declare a peer dead. */
+    /** The minimum hold time. Peers need it to declare a node dead and to report the flows that they claimed. */
     static final long MIN_HOLD_MS = 10_000;
 
     private boolean isShared;
@@ -37,7 +37,7 @@ public final class DrainWait {
     /** The peers that are up, and whether each shares drains. */
     private final Map<NodeId, Boolean> living = new TreeMap<>();
 
-    /** Dead or departed peers that shared drains, each with the time until which drains wait for it. */
+    /** Dead or departed peers that shared drains, each with the time at which drains stop waiting for it. */
     private final Map<NodeId, Long> departed = new TreeMap<>();
 
     private Set<NodeId> participants = Set.of();
@@ -64,19 +64,17 @@ public final class DrainWait {
         reportParticipants();
     }
 
-    /**
-     * Sets how often nodes count their connections. The hold time is long enough for claimed connections to be counted.
-     */
+    /** Sets how often nodes count connections, and extends the hold time so that claimed ones get counted. */
     public void drainCountInterval(Duration interval) {
         holdMs = Math.max(MIN_HOLD_MS, 2 * interval.toMillis());
     }
 
-    /** @param held tests whether this node has shadows of a peer that no node has claimed yet */
+    /** @param held tests whether this node has replicated flows of a peer that are still unclaimed */
     public void unclaimedFlows(Predicate<NodeId> held) {
         isHeld = held;
     }
 
-    /** Restores the drains of an earlier process. They wait for its peers until these are up or the hold time ends. */
+    /** Restores an earlier process's drains. They wait for each former peer until it is up or the hold time ends. */
     void restore(Set<NodeId> peers, Conditions conditions, long now) {
         participants = peers;
         if (isShared) {
@@ -106,7 +104,7 @@ public final class DrainWait {
         gone(id, now + holdMs);
     }
 
-    /** A peer that shut down cleanly may return, so its connections are claimed only after an additional delay. */
+    /** Handles a clean shutdown. Drains wait longer, because the peer's connections are claimed only after a delay. */
     void left(NodeId id, long now) {
         gone(id, now + Replication.ABSENCE.toMillis() + holdMs);
     }

@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  */
 public final class FactExchange {
 
-    /** An answer that arrives within this time may belong to an earlier digest. */
+    /** The time to wait for answers to digests that were sent earlier and may still be in flight. */
     private static final long ANSWER_MS = 1_000;
 
     private final NodeId self;
@@ -104,12 +104,12 @@ public final class FactExchange {
         learned(joined);
     }
 
-    /** Starts the time after which a node without peers counts as ready. */
+    /** Starts the timeout after which a node that has found no peer counts as ready. */
     public void start(ClockReading clock) {
         peers.start(clock.now());
     }
 
-    /** Shares those of this node's decisions that are new to the cluster and of a shared kind. */
+    /** Sends this node's decisions to the peers, if their kind is shared and they change the cluster's facts. */
     public void decided(List<Decision> decisions, ClockReading clock) {
         Set<FactKey> keys = new TreeSet<>();
         Map<FactKey, SharedFact> standing = new TreeMap<>();
@@ -123,7 +123,7 @@ public final class FactExchange {
             }
         }
         publish(keys, clock);
-        learned(standing); // including unchanged facts, because the cluster's fact may overrule the decision
+        learned(standing); // also unchanged facts, because the cluster's fact may overrule the decision
     }
 
     /** Shares the operator's health overrides. An empty value releases an override. */
@@ -138,10 +138,10 @@ public final class FactExchange {
         });
         facts.entrySet().removeIf(entry -> !put(entry.getKey(), entry.getValue(), clock));
         publish(facts.keySet(), clock);
-        learned(facts); // replaces an older fact that may be on its way to the engine
+        learned(facts); // supersedes any older fact that is still queued for the engine
     }
 
-    /** Returns false if the target is not configured here and the store is full. */
+    /** Stores a fact. Returns false if the target is not configured here and the store is full. */
     private boolean put(FactKey key, SharedFact fact, ClockReading clock) {
         return counters.count(store.put(key, fact, 0, clock.now())) != FactStore.Outcome.NO_ROOM;
     }
@@ -222,7 +222,7 @@ public final class FactExchange {
         reportHealthy(clock);
     }
 
-    /** Whether healthy targets are reported too. That is needed if checks are divided and some nodes have no result. */
+    /** Whether to report healthy targets too. If checks are divided, some nodes have no result of their own. */
     private boolean reportsHealthy() {
         return trust.isShared() && peers.isReady();
     }
@@ -241,7 +241,7 @@ public final class FactExchange {
         drains.up(id);
     }
 
-    /** Removes a dead peer. Check results may now overrule its facts, and other nodes claim its connections. */
+    /** Removes a dead peer. Other nodes may now overrule its health reports, and they claim its connections. */
     public void died(NodeId id, ClockReading clock) {
         drains.died(id, clock.now());
         gone(id);
@@ -272,7 +272,7 @@ public final class FactExchange {
             learned(store.configuredFacts(_ -> true));
         }
         if (clock.now() >= repeatFailuresAt && peers.unsynced().isEmpty()) {
-            // Peers overrule a failure whose gossip arrives before the digest that announces health sharing.
+            // Report failures again: a peer overrules one that arrives before it learns that this node shares health.
             repeatFailuresAt = Long.MAX_VALUE;
             decided(conflicts.overruledFailures(), clock);
         }
@@ -301,7 +301,7 @@ public final class FactExchange {
         });
     }
 
-    /** Handles a peer's frame; returns false if it is malformed. A peer that is not up yet is ignored and retries. */
+    /** Handles a peer's frame; returns false if it is malformed. Ignores a peer that is not up yet; it will retry. */
     public boolean received(NodeId from, byte[] frame, ClockReading clock) {
         return counters.read(frame, content -> {
             if (peers.isUp(from)) {

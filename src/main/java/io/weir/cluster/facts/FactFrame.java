@@ -29,9 +29,9 @@ sealed interface FactFrame {
     }
 
     /**
-     * A fact with its age. Facts about targets that no node has configured expire by this age.
+     * A fact with its age, which decides when a fact expires if no node has its target configured.
      *
-     * @param ageMs the time since some node was known to have the target configured; 0 if the sender has
+     * @param ageMs the time since any node was known to have the target configured; 0 if the sender has it configured
      */
     record AgedFact(FactKey key, SharedFact fact, long ageMs) {}
 
@@ -39,8 +39,8 @@ sealed interface FactFrame {
      * @param buckets the digest of all facts
      * @param kinds the kinds of facts that the sender shares
      * @param checks the fingerprint of the sender's health checks, or 0 if it does not divide them with other nodes
-     * @param unconfirmed facts about targets that the sender has not configured. A receiver that has them configured
-     *     answers with these facts, which resets their age
+     * @param unconfirmed the keys of facts whose targets the sender has not configured. A receiver that has such a
+     *     target sends the fact back with age 0, so that it does not expire
      */
     record Digest(Buckets buckets, Set<SharedFact.Kind> kinds, long checks, List<FactKey> unconfirmed)
             implements FactFrame {
@@ -61,7 +61,7 @@ sealed interface FactFrame {
     /**
      * Ends the answer to a digest.
      *
-     * @param checks copied from the digest, because its sender's checks may have changed since
+     * @param checks the fingerprint from that digest, so that the asking node can tell if its checks have changed since
      */
     record Done(long checks) implements FactFrame {}
 

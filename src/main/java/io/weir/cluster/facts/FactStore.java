@@ -18,9 +18,9 @@ import java.util.function.Predicate;
  * All facts that this node knows. Facts about configured targets are kept indefinitely. Other facts are kept for the
  * peers for a while, because configurations differ during a rollout.
  *
- * <p>Each fact is sent with its age: the time since some node was known to have the target configured. After {@link
- * #staleMs} a fact is no longer sent, so that nodes that have deleted it do not get it back. After twice that time it
- * is deleted.
+ * <p>Each fact is sent with its age: the time since any node was known to have the target configured. A fact older than
+ * {@link #staleMs} is no longer sent, because it would return to nodes that have deleted it. At twice that age it is
+ * deleted.
  */
 final class FactStore {
 
@@ -108,7 +108,7 @@ final class FactStore {
         return isNew ? Outcome.CHANGED : Outcome.KNOWN;
     }
 
-    /** Sets the configured targets, and returns the facts about those that are new. */
+    /** Sets the configured targets, and returns the stored facts about the newly added targets. */
     Map<FactKey, SharedFact> configured(Set<ProxyTarget> targets, long now) {
         Set<ProxyTarget> before = configured;
         configured = Set.copyOf(targets);
@@ -160,7 +160,7 @@ final class FactStore {
         return buckets.copy();
     }
 
-    /** The unexpired facts in the buckets of the mask. */
+    /** The unexpired facts in the buckets whose bits are set in the mask. */
     List<AgedFact> in(long mask, long now) {
         List<AgedFact> found = new ArrayList<>();
         entries.forEach((key, entry) -> {

@@ -12,9 +12,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Finds the targets on whose health nodes disagree. The cluster has only one fact about a target, so only a node with a
- * different result notices. That node sends such results to its peers every second, and they expire when it stops. They
- * do not affect weights.
+ * Finds targets whose health checks give different results on different nodes. The cluster has one health fact per
+ * target, so only a node whose result contradicts that fact can notice. That node sends its conflicting results to the
+ * peers every second, and they expire when it stops. They do not affect weights.
  */
 final class HealthConflicts {
 
@@ -31,7 +31,7 @@ final class HealthConflicts {
     private final HealthTrust trust;
     private final Map<NodeId, PeerReport> reports = new TreeMap<>();
 
-    /** For each target, since when this node's result has differed from the fact. */
+    /** For each target, the time at which this node's result began to differ from the cluster's fact. */
     private Map<ProxyTarget, Long> since = Map.of();
 
     private List<Decision.Checked> own = List.of();
@@ -66,7 +66,7 @@ final class HealthConflicts {
         return own.isEmpty() ? Optional.empty() : Optional.of(FactWriter.results(own));
     }
 
-    /** This node's failed checks of targets that the cluster's fact calls healthy. */
+    /** This node's failed checks of targets that are healthy according to the cluster's facts. */
     List<Decision> overruledFailures() {
         return local.results()
                 .filter(result -> !result.healthy() && conflictingFact(result).isPresent())

@@ -85,7 +85,7 @@ final class HealthTrust {
         recheckAllUntrusted();
     }
 
-    /** Health is no longer shared: releases the overrides of peers, and has all reported targets checked again. */
+    /** Stops sharing health: releases the peers' overrides, and requests new checks of all reported targets. */
     void stopSharing(NodeId self) {
         local.clear();
         Map<FactKey, SharedFact> released = store.configuredFacts(key -> key.kind() == Kind.FORCED);
@@ -121,8 +121,8 @@ final class HealthTrust {
     }
 
     /**
-     * The longest time by which this node may see a target recover later than a peer, because checks are not
-     * synchronized.
+     * The longest time that this node may lag behind a peer in seeing a target recover, because nodes run their checks
+     * at different moments.
      */
     long recoveryMs(ProxyTarget target) {
         return assignment
@@ -150,8 +150,8 @@ final class HealthTrust {
     }
 
     /**
-     * Handles changed health facts. The engine has each reported failure checked again, so this node's healthy result
-     * for that target is discarded.
+     * Handles changed health facts. For each reported failure, discards this node's healthy result, because the engine
+     * will have that target checked again.
      */
     void changed(Map<FactKey, SharedFact> facts) {
         recheckUntrusted(facts);

@@ -17,11 +17,9 @@ public interface LocalChecks {
         public void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {}
     };
 
-    /**
-     * Checks these targets again at once, because the peer that reported them as unhealthy cannot withdraw its report.
-     */
+    /** Checks these targets at once, because the peer that reported them unhealthy no longer checks them. */
     void checkAnew(Set<ProxyTarget> targets);
 
-    /** Sets the targets that only other nodes check, each with its checkers. */
+    /** Sets the targets that only other nodes check, each with the nodes that check it. */
     void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets);
 }

@@ -92,9 +92,9 @@ final class LocalDecisions {
     }
 
     /**
-     * Whether a check result is worth sharing. The first healthy results of a starting node are not: they are no reason
-     * to doubt a failure that a live peer has reported. A change that this node has seen itself is worth sharing, and
-     * so is a result that contradicts a dead peer.
+     * Whether a check result should be shared. A failure is shared unless this node has already reported it. A healthy
+     * result is shared only to replace a reported failure, and only if that report is no longer trusted or this node
+     * saw the target recover. So a starting node's first healthy result does not overrule a live peer.
      */
     private boolean isWorthSharing(
             Decision.Checked checked,
@@ -114,8 +114,8 @@ final class LocalDecisions {
     }
 
     /**
-     * The first "healthy" fact about a target. It is marked as not upheld, so that any node with a failed check
-     * overrides it: the target may have failed at the same moment.
+     * The first "healthy" fact about a target. The target may have failed at the same moment, so the fact is marked as
+     * not upheld, which lets any node with a failed check override it.
      */
     private Health healthy(long wall) {
         clock = clock.ticked(wall);
@@ -199,7 +199,7 @@ final class LocalDecisions {
         return doubted;
     }
 
-    /** This node's failed checks that contradict facts which are not {@link Health#upheld}. */
+    /** This node's failed checks that override these facts, because the facts are not {@link Health#upheld}. */
     List<Decision> contradictions(Map<FactKey, SharedFact> facts) {
         List<Decision> contradictions = new ArrayList<>();
         facts.forEach((key, fact) -> {

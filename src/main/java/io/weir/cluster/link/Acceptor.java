@@ -37,7 +37,7 @@ final class Acceptor implements AutoCloseable {
     private final Map<Slot, AcceptedConnection> connections = new ConcurrentHashMap<>();
     private volatile Optional<Thread> accepting = Optional.empty();
 
-    /** A peer has one connection of each kind to this node. */
+    /** Identifies an incoming connection. Each peer process has at most one of each kind. */
     private record Slot(UUID boot, LinkKind kind) {}
 
     Acceptor(ServerSocketChannel server, LinkContext context) {
@@ -165,7 +165,7 @@ final class Acceptor implements AutoCloseable {
         Slot slot = new Slot(session.peer().boot(), session.kind());
         AcceptedConnection incoming = new AcceptedConnection(channel, session, context.handler(), context.refusals());
         Optional.ofNullable(connections.put(slot, incoming)).ifPresent(AcceptedConnection::endAndWait);
-        // The key may have been removed during the handshake. After this point, restrict() finds the connection.
+        // Check again, because a restrict() during the handshake could not see this connection yet.
         if (!context.security().get().allows(session)) {
             incoming.end();
         }
@@ -176,7 +176,7 @@ final class Acceptor implements AutoCloseable {
         }
     }
 
-    /** Closes connections that are no longer allowed. */
+    /** Closes the connections that the new keys and requirements do not allow. */
     void restrict(LinkSecurity security) {
         connections.values().stream()
                 .filter(incoming -> !security.allows(incoming.session()))

@@ -15,7 +15,7 @@ public record DialTarget(PeerAddress address, Optional<NodeId> node) {
         return new DialTarget(address, Optional.empty());
     }
 
-    /** A known node at its address. It may have restarted since. */
+    /** A destination where this node must answer, possibly with a new process. */
     public static DialTarget node(NodeId node, PeerAddress address) {
         return new DialTarget(address, Optional.of(node));
     }

@@ -54,9 +54,8 @@ record Dialer(IpAddress bind, LinkContext context) {
             return new DialedConnection(channel, context.admit(session, remote.getAddress()), context.refusals());
         } catch (RefusedLinkException refused) {
             closeQuietly(channel);
-            if (refused.refusal()
-                    != LinkRefusal
-                            .TRUNCATED) { // not counted: a peer that is stopping or overloaded closes the connection
+            // A truncated handshake is not counted, because a stopping or overloaded peer causes one too.
+            if (refused.refusal() != LinkRefusal.TRUNCATED) {
                 context.refusals().add(refused.refusal(), refused.peer().orElse("the node at " + address));
             }
             throw refused;
@@ -82,7 +81,7 @@ record Dialer(IpAddress bind, LinkContext context) {
         try {
             channel.close();
         } catch (IOException nothingToDo) {
-            // The channel is closed anyway.
+            // There is nothing left to clean up.
         }
     }
 }

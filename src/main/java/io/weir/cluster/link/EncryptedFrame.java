@@ -11,7 +11,7 @@ record EncryptedFrame(Type type, byte[] content) {
     enum Type {
         /** The sender's identity: the first frame in each direction. */
         IDENTITY,
-        /** Payload for the link's user. */
+        /** Payload, such as gossip, facts or flows. */
         DATA,
         /** Requests an {@link #ANSWER}, which shows that all earlier frames have arrived. */
         ASK,

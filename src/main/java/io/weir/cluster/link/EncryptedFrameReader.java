@@ -8,7 +8,7 @@ import java.util.Optional;
 /** Reads frames from a stream and refuses malformed ones. Not thread-safe. */
 final class EncryptedFrameReader {
 
-    /** A frame that fails to decrypt is tried with this many earlier nonces, to detect a replay. */
+    /** How many earlier nonces are tried on a frame that fails to decrypt, to find out whether it is a replay. */
     private static final int REMEMBERED = 64;
 
     private final InputStream in;

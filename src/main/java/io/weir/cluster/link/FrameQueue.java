@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 /** A queue of outgoing frames, limited in bytes. */
 final class FrameQueue {
 
-    /** The memory that a frame needs in addition to its bytes. It also limits the number of empty frames. */
+    /** The memory that a frame needs beyond its content. Counting it also limits the number of empty frames. */
     private static final int OVERHEAD = 32;
 
     private final int capacity;
@@ -20,7 +20,7 @@ final class FrameQueue {
         this.capacity = capacity;
     }
 
-    /** Adds a frame and returns whether there was room; never blocks. An empty queue accepts any frame. */
+    /** Adds a frame and returns whether it fit; never blocks. An empty queue accepts a frame of any size. */
     synchronized boolean offer(byte[] frame) {
         int size = frame.length + OVERHEAD;
         if (bytes > 0 && bytes + size > capacity) {
@@ -32,7 +32,7 @@ final class FrameQueue {
         return true;
     }
 
-    /** Removes the next frame. Empty after the timeout, or after {@link #wakeUp}. */
+    /** Removes and returns the next frame. Returns empty on a timeout or after {@link #wakeUp}. */
     synchronized Optional<byte[]> take(long millis) throws InterruptedException {
         if (!await(millis)) {
             return Optional.empty();

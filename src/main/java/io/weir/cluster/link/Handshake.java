@@ -34,7 +34,7 @@ record Handshake(
         SecureRandom random,
         Supplier<EphemeralKey> ephemeralKeys) {
 
-    /** The limit for the first frame, before the peer is authenticated. It is more than any identity needs. */
+    /** The size limit for the identity frame, which precedes authentication. Every identity is smaller. */
     private static final int IDENTITY_BYTES = 1024;
 
     /** Throws to abort the handshake if the wrong node has answered. */
@@ -118,7 +118,7 @@ record Handshake(
         writer.flush();
         Optional<EncryptedFrame> frame = reader.next(IDENTITY_BYTES);
         if (frame.isEmpty()
-                && hello.version() > Hello.FIRST) { // if there are keys, the caller has already proved that it has one
+                && hello.version() > Hello.FIRST) { // not a wrong key: the key exchange has verified the key
             throw new DeclinedLinkException("the caller wanted another node");
         }
         return new Session(hello.kind(), identity(frame), reply.key(), keys.forwardSecret(), reader, writer);

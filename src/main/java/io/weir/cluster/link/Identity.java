@@ -56,7 +56,7 @@ public record Identity(
 
         public static final Standing UNKNOWN = new Standing(false, List.of(), List.of());
 
-        /** The limit for each list, so that the identity fits into the frame size that earlier versions accept. */
+        /** The maximum length of each list, so that the identity fits into a frame that earlier versions accept. */
         private static final int MOST_MARKS = 64;
 
         public Standing {
@@ -88,7 +88,7 @@ public record Identity(
         hostName = hostName.filter(HOST_NAME.asMatchPredicate());
     }
 
-    /** A node of this version, without a host name or a standing. */
+    /** The identity of a node of this version, without a host name and with unknown readiness. */
     public Identity(NodeId node, UUID boot, PeerAddress address, Duration age) {
         this(node, boot, address, age, Optional.empty(), Standing.UNKNOWN);
     }
@@ -99,7 +99,9 @@ public record Identity(
         this(node, boot, address, age, true, hostName, true, true, standing, true, true);
     }
 
-    /** Stored persistence and {@link LinkKind#CONFIG} were added in the same version, and share a bit. */
+    /**
+     * Whether the node supports {@link LinkKind#CONFIG}. It shares a capability bit with persistence.
+     */
     public boolean takesConfigLinks() {
         return holdsPersistence;
     }

@@ -22,7 +22,7 @@ public final class Invitations {
 
     private final Map<Long, Invitation> open = new ConcurrentHashMap<>();
 
-    /** Creates a token with which a caller can fetch these bytes. */
+    /** Creates a one-time token with which a new node can fetch the given welcome message. */
     public String offer(byte[] welcome) {
         byte[] secret = new byte[ClusterKey.BYTES];
         new SecureRandom().nextBytes(secret);
@@ -36,7 +36,7 @@ public final class Invitations {
         return open.values().stream().map(Invitation::key).toList();
     }
 
-    /** Sends the invitation's bytes to a caller with a token. Returns whether the token was still valid. */
+    /** Sends the welcome message to a caller that used a token. Returns whether the token was still valid. */
     boolean redeem(Session session) throws IOException {
         Invitation invitation = session.forwardSecret() ? open.remove(session.key()) : null;
         if (invitation != null) {
@@ -47,7 +47,7 @@ public final class Invitations {
     }
 
     /**
-     * Fetches an invitation's bytes from the node that issued the token.
+     * Fetches the welcome message from the node that issued the token.
      *
      * @throws IllegalStateException if that fails, with advice for the operator
      */

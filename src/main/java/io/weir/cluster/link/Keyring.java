@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 /**
  * The keys of a cluster. A node encrypts with the first of its keys that the peer also has, and accepts any of them.
  *
- * <p>The file has one key a line: 32 bytes, as 44 characters of Base64 (also URL-safe) or 64 of hexadecimal. Blank lines and text after
+ * <p>The file has one key per line: 32 bytes, as 44 characters of Base64 (also URL-safe) or 64 of hexadecimal. Blank lines and text after
  * {@code #} are ignored. {@code openssl rand -base64 32} makes a key.
  */
 public final class Keyring {
@@ -73,7 +73,7 @@ public final class Keyring {
         }
     }
 
-    /** Falls back to Latin-1, because comments may be in any encoding. */
+    /** Decodes the file. Falls back to Latin-1, because its comments may be in any encoding. */
     private static String text(byte[] file) {
         try {
             return SavedText.decode(file);
@@ -127,7 +127,7 @@ public final class Keyring {
         return keys.size();
     }
 
-    /** The ids of the keys in file order, which do not reveal the keys. Empty without keys. */
+    /** The key ids in file order. They do not reveal the keys. Empty if there are no keys. */
     public Optional<String> names() {
         return Optional.of(keys.stream().map(ClusterKey::name).collect(Collectors.joining(", ")))
                 .filter(names -> !names.isEmpty());

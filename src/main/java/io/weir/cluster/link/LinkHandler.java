@@ -29,15 +29,15 @@ public interface LinkHandler {
     enum Answer {
         WANTED,
         /**
-         * The node is a member and is reached at its advertised address. The connection is closed, but not counted as
-         * refused.
+         * The node is a member that is already reached at its advertised address, so this connection is not needed. It
+         * is closed, but not counted as refused.
          */
         MEMBER_ELSEWHERE,
         /** The address belongs to another member. */
         WRONG_NODE
     }
 
-    /** Judges a node that answered at an address that was dialed without a node name. It may be this node itself. */
+    /** Decides whether to accept the node that answered at an address, when no particular node was expected. */
     default Answer answered(PeerAddress called, Identity answering) {
         return Answer.WANTED;
     }

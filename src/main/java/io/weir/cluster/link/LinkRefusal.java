@@ -31,7 +31,7 @@ public enum LinkRefusal {
     UNWANTED("has the same name as a live node"),
     /** The handshake took too long. */
     TIMED_OUT("did not finish the handshake in time"),
-    /** Too many newer connections were waiting for their handshake. */
+    /** The connection was evicted, because too many newer connections were waiting for their handshake. */
     CROWDED("was still in its handshake when too many other callers arrived");
 
     private final String words;

@@ -14,7 +14,7 @@ public record LinkSecurity(Keyring keyring, boolean requireForwardSecrecy) {
         return hasKey && (session.forwardSecret() || !requireForwardSecrecy);
     }
 
-    /** Whether both settings produce the same kind of sessions. */
+    /** Whether both have the same keys and the same requirement of forward secrecy. */
     boolean isSameAs(LinkSecurity other) {
         return requireForwardSecrecy == other.requireForwardSecrecy && keyring.hasSameKeys(other.keyring);
     }

@@ -78,7 +78,7 @@ public final class Links implements AutoCloseable {
         acceptor.open();
     }
 
-    /** The socket has the family of the address, so an IPv4 socket never accepts IPv6 connections. */
+    /** Opens a socket of the bind address's family, so that an IPv4 address never accepts IPv6 connections. */
     private static ServerSocketChannel listen(IpAddress bind, int port) throws IOException {
         ServerSocketChannel server = ServerSocketChannel.open(
                 bind.family() == IpAddress.Family.V4 ? StandardProtocolFamily.INET : StandardProtocolFamily.INET6);

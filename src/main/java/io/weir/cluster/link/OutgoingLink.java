@@ -30,10 +30,10 @@ public final class OutgoingLink implements AutoCloseable {
 
     /** Receives changes of the connection's state, always from the same thread. */
     public interface Listener {
-        /** Frames are accepted from now on. */
+        /** The connection is established, and the link accepts frames from now on. */
         default void up(Identity peer) {}
 
-        /** Queued frames and frames in flight may have been lost. */
+        /** The connection broke. Queued frames and frames in flight may have been lost. */
         default void down() {}
 
         /** The peer could not be reached or failed the handshake. */
@@ -56,8 +56,8 @@ public final class OutgoingLink implements AutoCloseable {
     private UUID boot = new UUID(0, 0);
 
     /**
-     * @param persistent whether the link stays connected and accepts frames only while it is. Otherwise it connects on
-     *     demand
+     * @param persistent if true, the link stays connected and refuses frames while it is down; if false, it connects
+     *     when there is a frame to send
      */
     OutgoingLink(DialTarget callee, LinkKind kind, boolean persistent, Dialer dialer, Listener listener) {
         this.callee = callee;
@@ -133,7 +133,7 @@ public final class OutgoingLink implements AutoCloseable {
         }
     }
 
-    /** Logs internal errors. They end only this connection, and the next one is opened as usual. */
+    /** Runs {@link #connect} and logs internal errors. Such an error ends only the current connection. */
     private boolean connectAndLog() throws InterruptedException {
         try {
             return connect();

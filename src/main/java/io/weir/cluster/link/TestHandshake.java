@@ -28,7 +28,7 @@ public final class TestHandshake {
     /** @param hasFirstKey whether the node has the key that the caller prefers */
     public record Answered(Identity node, boolean hasFirstKey) implements Result {}
 
-    /** @param why the node's behavior, with advice for the operator */
+    /** @param why what the node did wrong, with advice for the operator */
     public record Refused(LinkRefusal refusal, String why) implements Result {}
 
     public record Unreachable(String why) implements Result {}
@@ -66,7 +66,7 @@ public final class TestHandshake {
 
     static Session shakeHands(Socket socket, PeerAddress address, LinkSecurity security) throws IOException {
         SecureRandom random = new SecureRandom();
-        // A node keeps dialing any address that a caller advertises, so advertise the node's own address.
+        // Advertise the called node's own address, because it would keep dialing any other address.
         Identity self = new Identity(CALLER, UUID.randomUUID(), address, Duration.ZERO);
         UnaryOperator<Identity> atItsAddress = node -> new Identity(CALLER, self.boot(), node.address(), self.age());
         return new Handshake(

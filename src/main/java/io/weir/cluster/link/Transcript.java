@@ -4,8 +4,8 @@ import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 
 /**
- * The running hash of a handshake's unencrypted messages. No separators are needed, because each message determines its
- * own length.
+ * The running hash of a handshake's unencrypted messages. They are hashed without separators, which is safe because
+ * each message's length follows from its content.
  */
 final class Transcript {
 

@@ -31,7 +31,7 @@ public final class Agreement {
     private static final long STATUS_EVERY_MS = 1000;
     private static final long FETCH_TIMEOUT_MS = 3000;
 
-    /** The timeout for a peer that is alive but does not answer. A dead peer is dropped much earlier. */
+    /** How long to wait for a live peer that does not answer. The wait for a dead peer ends much earlier. */
     private static final long TIMEOUT_MS = 30_000;
 
     /** Access to the other nodes. */
@@ -160,7 +160,7 @@ public final class Agreement {
                     if (replica.read(id)
                             .filter(revision -> !peers.send(from, new ConfigFrame.Copy(revision)))
                             .isPresent()) {
-                        break; // the link is full, and the peer asks again
+                        break; // the send queue is full; the peer will ask again
                     }
                 }
             }
@@ -171,8 +171,8 @@ public final class Agreement {
     }
 
     /**
-     * Answers a proposal. If the parent revision is missing, the answer waits until it is fetched; the proposer asks
-     * again after each status.
+     * Answers a proposal. If its parent revision is missing here, there is no answer until that is fetched; the
+     * proposer repeats its request after each status message.
      */
     private void answer(NodeId from, ConfigFrame.Check check) {
         Revision revision = check.revision();
@@ -212,7 +212,7 @@ public final class Agreement {
         }
     }
 
-    /** The peer's revisions that this node lacks, oldest first, so that a gap never looks like a fork. */
+    /** The peer's revisions that this node lacks. Oldest first, because a missing parent would look like a split. */
     private List<String> missing(Status status) {
         History history = replica.history();
         int floor = history.floor();
@@ -350,7 +350,7 @@ public final class Agreement {
                 isCatchingUp());
     }
 
-    /** False for a node that has refused a revision, because it may never catch up. */
+    /** Whether a peer has newer revisions. False if this node has refused one, because it may never catch up. */
     private boolean isCatchingUp() {
         int newest = replica.history().head().map(Header::number).orElse(0);
         return replica.refusal().isEmpty()

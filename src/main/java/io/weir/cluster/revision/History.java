@@ -19,7 +19,7 @@ public record History(Map<String, Header> all) {
     /** The number of revisions to keep. */
     static final int KEPT = 200;
 
-    /** Each revision has its own copy of the client lists, so fewer revisions are kept if the head is large. */
+    /** The size limit for kept revisions. Each contains the client lists, so fewer are kept if they are large. */
     private static final int KEPT_BYTES = 128 << 20;
 
     private static final int MIN_KEPT = 10;
@@ -65,14 +65,14 @@ public record History(Map<String, Header> all) {
                 .toList();
     }
 
-    /** Whether an earlier revision has the same text, as with a rollback or a confirmation. */
+    /** Whether an earlier revision has the same text as this one, which is so for rollbacks and confirmations. */
     boolean repeatsText(Header header) {
         return all.values().stream()
                 .anyMatch(other ->
                         other.number() < header.number() && other.content().equals(header.content()));
     }
 
-    /** Whether a revision replaces the text of its parent with an earlier one. */
+    /** Whether a revision differs from its parent and restores the text of an earlier revision. */
     public boolean isRollback(Header header) {
         return repeatsText(header)
                 && get(header.parent())
@@ -96,7 +96,7 @@ public record History(Map<String, Header> all) {
         Set<String> settled = all.values().stream()
                 .flatMap(header -> header.settles().stream())
                 .collect(Collectors.toSet());
-        // A replaced node makes its first revision again from the same file.
+        // A reinstalled node recreates its first revision from the same file. That is not a new split.
         Set<String> settledFirstTexts = all.values().stream()
                 .filter(header -> header.parent().isEmpty() && settled.contains(header.id()))
                 .map(Header::withoutLists)
@@ -116,8 +116,9 @@ public record History(Map<String, Header> all) {
     }
 
     /**
-     * A replaced node stores the current lists in its first revision, and a node of an earlier version stores none. So lists are compared
-     * only while the chain has one revision, and both revisions store lists.
+     * Whether a first revision differs from one on the chain only in its client lists, which is not a split: a
+     * reinstalled node stores newer lists, and an earlier version stores none. Lists count only if the chain has one
+     * revision and both revisions store lists.
      */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()
@@ -126,9 +127,9 @@ public record History(Map<String, Header> all) {
     }
 
     /**
-     * Whether a revision may be an ancestor from before a gap in the chain. The chain ends at a damaged file, or where
-     * old revisions were pruned. Older revisions do not indicate a split, because a node that was offline or replaced
-     * has them too. The exception is a change that was made after the oldest revision of a full-length chain.
+     * Whether a revision may be an ancestor that a gap (a damaged file, or pruning) has cut off from the chain.
+     * Revisions older than the chain do not indicate a split, because a node that was offline or replaced has them too.
+     * The exception is a change made later than the oldest revision of a chain that has its maximum length.
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();
@@ -153,7 +154,7 @@ public record History(Map<String, Header> all) {
         return Math.clamp(KEPT_BYTES / head.size(), MIN_KEPT, KEPT);
     }
 
-    /** The number up to which revisions are pruned. It stays below every {@link #lost} revision. */
+    /** The revision number up to which revisions are pruned. It stays below every {@link #lost} revision. */
     int floor() {
         int floor = head().map(head -> head.number() - kept(head)).orElse(0);
         return floor <= 0

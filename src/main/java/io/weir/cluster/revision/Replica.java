@@ -18,9 +18,7 @@ public final class Replica {
 
     private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
 
-    /**
-     * Refused revisions are retried, because the cause may be temporary, such as a missing interface or a DNS failure.
-     */
+    /** The retry interval for a refused revision. The cause may be temporary, such as a failed DNS lookup. */
     private static final long RETRY_MS = 10_000;
 
     private static final long REPAIR_EVERY_MS = 1000;
@@ -155,7 +153,7 @@ public final class Replica {
         tidy();
     }
 
-    /** The revisions to try, best first. An expired head is left out even if its rollback cannot be read or stored. */
+    /** The revisions to try, best first. Omits a head that was not confirmed in time, even if the rollback failed. */
     private List<Header> wanted(long now) {
         if (isOverdue(now) && (runFailure.isEmpty() || now >= retryAt)) {
             Header head = history.head().orElseThrow();

@@ -87,9 +87,7 @@ public record Revision(Header header, String stored) {
                 text));
     }
 
-    /**
-     * The automatic rollback of an unconfirmed revision. It is identical on all nodes, so their timers cause no fork.
-     */
+    /** The automatic rollback of an unconfirmed revision. All nodes create the same one, so it causes no split. */
     static Revision takingBack(Header unconfirmed, String earlierText) {
         long time = unconfirmed.origin().time() + 1000L * unconfirmed.confirmSeconds();
         return of(
@@ -137,7 +135,7 @@ public record Revision(Header header, String stored) {
         return new Revision(header, stored);
     }
 
-    /** Ignores a missing final newline, because storing a list adds one. */
+    /** Hashes a text without its client lists. Ignores a missing final newline, because storing a list adds one. */
     private static String hashWithoutLists(String text) {
         String plain = LIST.matcher(text).replaceAll("");
         return hash(plain.endsWith("\n") ? plain : plain + "\n");

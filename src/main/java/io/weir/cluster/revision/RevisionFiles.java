@@ -135,7 +135,7 @@ public final class RevisionFiles implements RevisionStore {
         }
     }
 
-    /** A rollback must succeed on a full disk, so its write errors are ignored. */
+    /** Stages a revision on disk. Write errors are ignored for a rollback, which must work on a full disk. */
     @Override
     public void stage(Revision revision) throws IOException {
         try {
@@ -202,7 +202,7 @@ public final class RevisionFiles implements RevisionStore {
                     .toList()) {
                 write(revision);
                 unwritten.remove(revision.id());
-                // The timer of an unconfirmed revision counts from this time.
+                // The file's modification time is the start of the confirmation timeout.
                 Files.setLastModifiedTime(
                         directory.resolve(revision.id()),
                         FileTime.fromMillis(listed.getOrDefault(revision.header(), 0L)));
@@ -245,7 +245,7 @@ public final class RevisionFiles implements RevisionStore {
         record.write(revision, unresolved);
     }
 
-    /** The record of the revision that the node ran last, even if that revision is lost. */
+    /** The run record, which names the revision that the node ran last, even if that revision's file is lost. */
     public Optional<RunRecord.Entry> last() {
         return last;
     }

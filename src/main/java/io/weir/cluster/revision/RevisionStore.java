@@ -55,7 +55,7 @@ public interface RevisionStore {
         History history = history();
         Optional<Header> newest = history.head()
                 .map(head -> isOverdue(head, wall) ? history.get(head.parent()).orElse(head) : head);
-        // The fallback is stale if the disk was full when the node switched to a newer revision.
+        // Prefer the last revision that ran: on a full disk, the stored fallback could not be updated.
         Optional<String> fallback = fallback().map(id -> lastRun().orElse(id));
         return Stream.of(fallback.flatMap(history::get), newest, lastRun().flatMap(history::get))
                 .flatMap(Optional::stream)

@@ -19,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records which revision a node runs, outside the directory of the revisions, so that a start notices a loss there.
+ * Records which revision a node runs, outside the directory of the revisions, so that lost files are noticed at startup.
  *
  * <pre>
  * weir-running 1
@@ -52,7 +52,9 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
             return verified(stored);
         }
 
-        /** A rollback has the text of an earlier revision, so its header is enough to restore it. */
+        /**
+         * Rebuilds the revision from its recorded header and a text, such as the earlier text that a rollback restored.
+         */
         Optional<Revision> withText(String text) {
             return verified(headerOf(stored) + text);
         }
@@ -71,7 +73,7 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
         return stored.substring(0, Math.min(stored.length(), stored.indexOf("\n\n") + 2));
     }
 
-    /** The files that a start would read. */
+    /** The record files that the node would read at startup. */
     public List<Path> files() {
         return Stream.concat(Stream.of(runtimeCopy).filter(_ -> isAdopted), Stream.of(onDisk))
                 .filter(Files::exists)
@@ -122,7 +124,7 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
         }
     }
 
-    /** A stale record would permit a start with an older revision. */
+    /** Deletes a record that could not be updated, because the node could otherwise start with an older revision. */
     private static void discard(Path file, IOException failed) {
         LOG.warn("cannot record the running revision in {}: {}", file, failed.getMessage());
         lineFile(file).remove();

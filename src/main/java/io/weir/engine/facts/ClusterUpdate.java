@@ -18,7 +18,7 @@ import java.util.function.Predicate;
  * @param self this node, whose own facts are included too
  * @param counts the peers' remaining connections to drained targets
  * @param connections this node's connections to newly drained targets, which the engine fills in
- * @param draining the peers whose connections drains wait for; empty if unchanged
+ * @param draining the peers that a drain must wait for; empty if unchanged
  * @param unshared the kinds of facts whose sharing was switched off. Earlier facts of these kinds are discarded first
  * @param names gives each node's display name
  */

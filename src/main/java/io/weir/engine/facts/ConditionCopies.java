@@ -54,7 +54,7 @@ final class ConditionCopies {
                 conditions.tallies());
     }
 
-    /** Returns the same map object if all targets match. */
+    /** The entries of the matching targets. Returns the same map object if all targets match. */
     static <V> Map<ProxyTarget, V> only(Map<ProxyTarget, V> map, Predicate<ProxyTarget> kept) {
         if (map.keySet().stream().allMatch(kept)) {
             return map;
@@ -64,7 +64,7 @@ final class ConditionCopies {
         return rest;
     }
 
-    /** Removes the recovery of targets that have reached their full weight. */
+    /** Removes the slow start state of recovered targets that have reached their full weight. */
     static Conditions withoutRecovered(Conditions conditions, Duration step, long now) {
         if (conditions.backSince().values().stream().noneMatch(since -> Recovery.percent(since, step, now) == 100)) {
             return conditions;

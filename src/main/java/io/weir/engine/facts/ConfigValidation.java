@@ -68,8 +68,8 @@ final class ConfigValidation {
     }
 
     /**
-     * Resolves client lists that only name a file, by using the content that the node has already read from it. API callers
-     * cannot make the node read a file.
+     * Fills in client lists that only name a file, using the content that the node has already read. The file is not
+     * opened, because API callers must not be able to make the node read a file.
      *
      * @throws RefusedException if no running proxy has such a file
      */
@@ -144,7 +144,7 @@ final class ConfigValidation {
         Map<String, String> unresolved = new LinkedHashMap<>();
         for (int i = 0; i < positions.length; i++) {
             Source source = routes.get(i).source();
-            // An entry with no addresses marks a name that may stay unresolved.
+            // A host name that is listed without addresses is allowed to stay unresolved.
             if (positions[i] < 0
                     && source instanceof Source.Host host
                     && !observed.names().containsKey(host.name())) {

@@ -23,7 +23,7 @@ final class ConfiguredTargets {
 
     private ConfiguredTargets() {}
 
-    /** All targets, including former addresses of host names, which may return. */
+    /** All targets, including former addresses of host names, because DNS may return those again. */
     static Set<ProxyTarget> of(Desired desired, Observed observed) {
         return desired.proxies().stream()
                 .flatMap(proxy -> Stream.concat(

@@ -19,7 +19,7 @@ public final class Decisions {
 
     private Decisions() {}
 
-    /** The results of this node's own checks. A local fault counts as no result. */
+    /** The results of this node's own checks. A failure for lack of a local route or link counts as no result. */
     public static List<Decision> of(Event.HealthChanged changed) {
         List<Decision> decisions = new ArrayList<>();
         changed.targets().forEach((target, news) -> {

@@ -172,11 +172,11 @@ public sealed interface Event {
     /**
      * The state that an earlier process stored. It arrives before the first configuration.
      *
-     * @param conditions the targets' conditions, whose health is that of this node's own checks
+     * @param conditions the targets' conditions, with health from this node's own checks only
      * @param overrides see {@link State}
-     * @param circuits the cluster's facts behind the circuits, so that receiving them again changes nothing
-     * @param drains the cluster's facts behind the drains
-     * @param draining the peers whose connections the drains were waiting for
+     * @param circuits the shared facts that set the circuits, so that receiving them again changes nothing
+     * @param drains the shared facts that started the drains
+     * @param draining the peers that the drains were waiting for
      */
     record Restored(
             Conditions conditions,
@@ -213,7 +213,7 @@ public sealed interface Event {
         }
     }
 
-    /** Links, addresses, routes or neighbours have changed, even if no other fact shows it. */
+    /** Links, addresses, routes or neighbours have changed. Sent even if the change affects no other fact. */
     record NetworkChanged() implements Fact {}
 
     /**
@@ -264,7 +264,7 @@ public sealed interface Event {
         }
     }
 
-    /** Failed checks of each target since the previous fact. */
+    /** The number of failed checks of each target since the previous event of this kind. */
     record ChecksFailed(Map<ProxyTarget, Long> targets) implements Fact {
         public ChecksFailed {
             targets = Map.copyOf(targets);

@@ -72,8 +72,8 @@ public final class Failovers {
     }
 
     /**
-     * Sorts a group's targets into needed and replaced ones. A drain applies to all groups of a proxy, so it continues
-     * while a backup replaces the target in any of them.
+     * Classifies a group's targets as needed, or as replaced by a backup. A drain applies to all groups of a proxy, so
+     * it continues as long as the target is replaced in any group.
      */
     private void sort(
             String proxy, Group group, List<TargetStatus> targets, Set<ProxyTarget> needed, Set<ProxyTarget> replaced) {
@@ -102,7 +102,9 @@ public final class Failovers {
                         .isPresent();
     }
 
-    /** If only this node cannot reach a target, it must not drain the target for the whole cluster. */
+    /**
+     * Whether a target has failed for all nodes. A failure seen only here must not drain it everywhere.
+     */
     private boolean hasFailedForAll(ProxyTarget target) {
         Cluster.Sync sync =
                 state.requireDesired().settings().control().cluster().sync();

@@ -34,7 +34,7 @@ final class HealthFold {
         Map<ProxyTarget, Report> reports = new HashMap<>(before.reports());
         changed.targets().forEach((target, change) -> {
             boolean isUnchecked = before.is(target, Status.UNKNOWN);
-            if (change.isEmpty() && !isUnchecked) { // an UNKNOWN target was configured again meanwhile, and stays
+            if (change.isEmpty() && !isUnchecked) { // keep UNKNOWN: the target was added again meanwhile
                 own.remove(target);
                 localFaults.remove(target);
             }
@@ -140,8 +140,8 @@ final class HealthFold {
     }
 
     /**
-     * A peer's unconfirmed report does not count as down, so a target gets its full weight back at once if this node
-     * refutes it.
+     * Whether the target is known to be down. A peer's unconfirmed report does not count, so that the target skips slow
+     * start if this node's own check passes.
      */
     private static boolean isDown(Optional<HealthStatus> health, UnhealthyOrigin doubt) {
         return doubt == UnhealthyOrigin.NONE

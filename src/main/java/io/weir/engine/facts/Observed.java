@@ -45,14 +45,14 @@ public record Observed(
         return withNames(more, Map.of());
     }
 
-    /** Returns this object if nothing changed, as after most refreshes. */
+    /** A copy with these resolved names added. Returns this object if nothing changed, as after most DNS refreshes. */
     public Observed withNames(Map<String, List<IpAddress>> more, Map<String, List<IpAddress>> moreFormer) {
         Map<String, List<IpAddress>> allNames = merged(names, more);
         Map<String, List<IpAddress>> allFormer = merged(former, moreFormer);
         return allNames == names && allFormer == former ? this : new Observed(links, paths, allNames, allFormer);
     }
 
-    /** Returns the same map object if nothing changed. */
+    /** Merges two maps of names. Returns the first map itself if nothing changed. */
     private static Map<String, List<IpAddress>> merged(
             Map<String, List<IpAddress>> before, Map<String, List<IpAddress>> more) {
         return before.entrySet().containsAll(more.entrySet()) ? before : ConditionCopies.merged(before, more);

@@ -12,7 +12,7 @@ import java.util.function.Predicate;
 /**
  * The facts last received from the peers, kept so that receiving them again changes nothing.
  *
- * @param draining the peers whose connections a drain waits for
+ * @param draining the peers that a drain must wait for
  * @param circuits the latest circuit facts
  * @param drains the latest drain facts, with the peers' remaining connections
  */

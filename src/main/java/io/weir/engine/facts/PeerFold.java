@@ -135,7 +135,7 @@ final class PeerFold {
                 drains.merge(
                         target,
                         Drain.start(start, now),
-                        (drain, _) -> drain.on(start, now).state()); // refused if the target is drained already
+                        (drain, _) -> drain.on(start, now).state()); // keeps a drain that is already running
             }
         });
         return known.equals(state.peers().drains()) ? state : withDrains(state, drains, known);

@@ -53,7 +53,7 @@ public record State(
         Conditions conditions = restored.conditions();
         Map<ProxyTarget, PeerFacts.Elsewhere> drains = new HashMap<>();
         restored.drains().forEach((target, fact) -> {
-            if (conditions.isDrained(target)) { // otherwise the fact had not reached the engine yet
+            if (conditions.isDrained(target)) { // skip facts that the engine had not applied yet
                 drains.put(target, new PeerFacts.Elsewhere(fact, Map.of()));
             }
         });
@@ -106,7 +106,7 @@ public record State(
         return observed.names();
     }
 
-    /** The peers whose connections a drain waits for. */
+    /** The peers whose connections must end before a drain is complete. */
     public Set<NodeId> drainingPeers() {
         return peers.draining();
     }

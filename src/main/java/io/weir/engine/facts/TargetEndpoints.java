@@ -33,7 +33,7 @@ public final class TargetEndpoints {
                 .toList();
     }
 
-    /** The endpoints that a proxy's host names had before and may return to. */
+    /** The former endpoints of a proxy's host names, which DNS may return again. */
     static Stream<Endpoint> former(Proxy proxy, Observed observed) {
         return observed.former().isEmpty()
                 ? Stream.of()

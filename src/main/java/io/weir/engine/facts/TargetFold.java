@@ -79,8 +79,8 @@ final class TargetFold {
     }
 
     /**
-     * The difference since the last count. Zero the first time, and after the index was reused, because the counters restart at
-     * 0.
+     * The increase of a target's counters since the previous reading. Zero for the first reading, and if the target's
+     * index was reused, which resets the counters.
      */
     private static Sample sample(@Nullable Tally before, @Nullable Tally after) {
         if (before == null

@@ -33,7 +33,7 @@ public record AccessList(long id, Optional<Prefixes> allowed, Optional<Prefixes>
         return new AccessList(id, allowed, denied);
     }
 
-    /** Passes each prefix to the consumer, with true for allow. If a prefix occurs twice, the later verdict wins. */
+    /** Passes each prefix and whether it is allowed to the consumer. If a prefix occurs twice, the later one wins. */
     public void forEach(BiConsumer<Cidr, Boolean> rule) {
         for (Family family : Family.values()) {
             rule.accept(new Cidr(new IpAddress(family, 0, 0), 0), allowed.isEmpty());

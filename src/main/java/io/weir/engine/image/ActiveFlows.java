@@ -48,7 +48,7 @@ public interface ActiveFlows {
         return Map.of();
     }
 
-    /** The highest number of a proxy that may still have connections, including removed proxies; 0 if there is none. */
+    /** The highest proxy number that may still have connections, including removed proxies; 0 if there is none. */
     default int highestProxy() {
         return 0;
     }

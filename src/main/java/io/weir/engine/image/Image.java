@@ -49,7 +49,7 @@ public record Image(
         return used;
     }
 
-    /** A part of the slots array. A group without targets of a family has no slice, so no image contains {@link #EMPTY}. */
+    /** A range of the slots array. No image contains {@link #EMPTY}: a group without targets has no entry instead. */
     public record Slice(int offset, int size) {
         public static final Slice EMPTY = new Slice(0, 0);
     }
@@ -130,7 +130,7 @@ public record Image(
 
     public record RouteKey(int proxy, Cidr source) implements Match {
 
-        /** Hand-written for speed, as in {@link IpAddress}. */
+        /** Explicit because it is faster than the generated method, as in {@link IpAddress}. */
         @Override
         public boolean equals(Object other) {
             return this == other || other instanceof RouteKey key && proxy == key.proxy && source.equals(key.source);
@@ -182,7 +182,7 @@ public record Image(
             this(timeouts, events, totals, seed, limits, 0, HashKey.NONE, Set.of(), Map.of(), Map.of());
         }
 
-        /** A copy with the parts that are stored in other maps than the settings map. */
+        /** A copy with new values for the fields that are stored outside the settings map. */
         public Parameters with(
                 Set<Integer> interfaces, Map<Integer, Integer> connections, Map<Integer, Set<Integer>> retiring) {
             return new Parameters(

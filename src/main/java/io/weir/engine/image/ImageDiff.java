@@ -25,8 +25,8 @@ public final class ImageDiff {
             Comparator.comparing(GroupKey::group).thenComparing(GroupKey::family);
 
     /**
-     * The most specific route is added first and removed last. Otherwise a wildcard would briefly get connections that
-     * it matches neither before nor after the change.
+     * Orders routes so that the most specific is added first and removed last. Otherwise a wildcard route would briefly
+     * get connections that belong to the more specific route.
      */
     private static final Comparator<Image.Match> PRECEDENCE = Comparator.comparingInt(match -> switch (match) {
         case Image.SniKey key -> key.name().startsWith("*") ? 1 : 0;
@@ -61,9 +61,9 @@ public final class ImageDiff {
                 Write.PutSlots::new);
         puts(installed.groups(), image.groups(), GROUPS, Write.PutGroup::new);
         Set<Integer> next = groupsOfNewUsers();
-        // Remove a family from a group before new listeners or routes use the group.
+        // Remove a group's obsolete address families before new listeners or routes start to use the group.
         removes(installed.groups(), image.groups(), GROUPS, ImageDiff::emptied, key -> next.contains(key.group()));
-        // Old bits are cleared below, after the new ones are set.
+        // Set the new port bits first. The old ones are cleared further below.
         new TreeMap<>(SharedMap.without(image.ports(), installed.ports())).forEach((port, bits) -> {
             int before = installed.ports().getOrDefault(port, 0);
             if ((before | bits) != before) {

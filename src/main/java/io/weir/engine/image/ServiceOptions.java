@@ -39,16 +39,10 @@ public record ServiceOptions(
     /** No option is set. */
     public static final ServiceOptions NONE = new ServiceOptions(Set.of(), Duration.ZERO);
 
-    /**
-     * Protocols in which the server speaks first are delayed this long. It lets a distant client retransmit a lost
-     * hello twice.
-     */
+    /** How long to wait for a TLS hello: enough for two retransmissions. Server-first protocols are delayed by it. */
     private static final Duration HELLO_TIMEOUT = Duration.ofSeconds(3);
 
-    /**
-     * The timeout if silent clients are rejected. It is longer, because browsers open connections long before using
-     * them.
-     */
+    /** The hello timeout if silent clients are rejected. Longer, because browsers connect long before they send. */
     private static final Duration HELLO_TIMEOUT_BEFORE_REJECT = Duration.ofSeconds(30);
 
     /** {@code enum service_flag}, in the order of its bits. Pinned maps store them, so add new flags at the end. */

@@ -42,7 +42,7 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
         return edit.done();
     }
 
-    /** The entries of {@code map} that may differ from {@code other}: all but those in shared pieces. */
+    /** The entries of {@code map} that may differ from {@code other}. Pieces that both maps share are skipped. */
     public static <K, V> Map<K, V> without(Map<K, V> map, Map<K, V> other) {
         if (map == other) {
             return Map.of();
@@ -156,7 +156,7 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
             return pieces.get(index);
         }
 
-        /** The changed map, or the original if nothing changed. This copy must not be used afterwards. */
+        /** Returns the changed map, or the original if nothing changed. This editor must not be used afterwards. */
         public SharedMap<K, V> done() {
             return own.isEmpty() ? before : new SharedMap<>(pieces, size);
         }

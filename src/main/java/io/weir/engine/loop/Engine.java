@@ -29,7 +29,7 @@ import java.util.function.LongSupplier;
  */
 public final class Engine implements AutoCloseable {
 
-    /** The thread checks the clock at least this often. */
+    /** The longest time that the engine's thread sleeps between two iterations. */
     private static final long LONGEST_WAIT_MS = 1_000;
 
     private final LongSupplier clock;
@@ -167,7 +167,7 @@ public final class Engine implements AutoCloseable {
         int taken = reconciliation.turn(mailbox, now);
         lastTurn = now;
         if (publisher.latest().generation() != generation) {
-            publisher.wake(); // after the commands were answered, because their callers need the CPU first
+            publisher.wake(); // last, so that callers waiting for a command get the CPU first
         }
         return taken;
     }

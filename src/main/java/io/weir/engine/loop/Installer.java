@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  */
 final class Installer {
 
-    /** @param wanted the hook that was refused, or empty for a detach. A different index or mode is tried at once */
+    /** @param wanted the hook that the kernel refused; empty for a detach. A different hook skips the backoff */
     private record HookFailure(Optional<Hook> wanted, String message, Backoff backoff) {}
 
     private final Dataplane dataplane;
@@ -48,8 +48,8 @@ final class Installer {
     }
 
     /**
-     * Refuses a change that gives a proxy its first SNI route if the kernel refuses delayed binding, because the proxy
-     * would stop serving. The first configuration is accepted anyway, so that its other proxies serve.
+     * Refuses to give a proxy its first SNI route if the kernel cannot load the SNI programs, because the proxy would
+     * stop serving. The first configuration is accepted anyway, so that its other proxies can serve.
      *
      * @throws RefusedException if the change is refused
      */
@@ -93,7 +93,7 @@ final class Installer {
         Map<String, String> newFailures = new TreeMap<>();
         for (Write write : writes(before, image)) {
             if (write instanceof Write.Detach detach && !newFailures.isEmpty()) {
-                // The replacement interface failed, so the command may be rolled back. Detach in the next iteration.
+                // An attach failed, so the command may be rolled back. Postpone detaching to the next iteration.
                 restore(hooks, detach.interfaceName(), before);
                 continue;
             }

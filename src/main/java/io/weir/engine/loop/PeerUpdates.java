@@ -47,8 +47,8 @@ final class PeerUpdates {
     }
 
     /**
-     * Sends the changes and starts a new collection. A circuit that was opened by failed checks is left out: peers can
-     * verify a reported check failure themselves, but could not refute an open circuit.
+     * Sends the collected decisions and resets them. A circuit that was opened by failed checks is not sent, because a
+     * peer can test a reported failure with its own check, but cannot test an open circuit.
      */
     void send(State after) {
         List<Decision> decisions = new ArrayList<>(checked);

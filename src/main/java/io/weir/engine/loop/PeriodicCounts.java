@@ -25,7 +25,7 @@ import java.util.function.Consumer;
 /** Reads the data path's counters at intervals, for circuits and drains. */
 final class PeriodicCounts {
 
-    /** A circuit needs counts at least every second. */
+    /** How often counters are read for circuit breakers, which need a reading at least every second. */
     private static final long CIRCUITS_EVERY_MS = 500;
 
     private final TargetCounters tallies;
@@ -54,7 +54,7 @@ final class PeriodicCounts {
         this.activeFlows = activeFlows;
     }
 
-    /** When the next count is due, or {@link Long#MAX_VALUE}. */
+    /** When the counters must be read next, or {@link Long#MAX_VALUE}. */
     long nextAt(State state, long now) {
         if (state.desired().isEmpty()) {
             return Long.MAX_VALUE;
@@ -117,7 +117,7 @@ final class PeriodicCounts {
         };
     }
 
-    /** A peer's drain starts here even if the connections cannot be counted. */
+    /** A target's connections, or 0 if they cannot be read, so that a peer's drain starts here anyway. */
     private long connectionsOrZero(ProxyTarget target, Numbers numbers) {
         try {
             return connections(Optional.of(target.proxy()), target.endpoint(), numbers)
@@ -141,7 +141,7 @@ final class PeriodicCounts {
         return connections;
     }
 
-    /** The indices of a target. They are searched once for all proxies, because there may be a thousand proxies. */
+    /** A target's indices in the data path. Looked up once and not per proxy, because there may be a thousand. */
     private static List<Integer> indices(Endpoint target, Numbers numbers) {
         return numbers.targets().entrySet().stream()
                 .filter(entry -> entry.getValue().equals(target))
@@ -150,8 +150,9 @@ final class PeriodicCounts {
     }
 
     /**
-     * The connections whose proxy number is no longer in use, by target index. A proxy gets a new number when its
-     * listener changes, and former numbers are not stored. So every drain of a target also waits for these connections.
+     * The connections with a proxy number that is no longer in use, by target index. A proxy gets a new number when its
+     * listener changes, and the old one is not stored. These connections may belong to any proxy, so all drains count
+     * them.
      */
     private Map<Integer, Long> ofFormerProxies(Numbers numbers) {
         return activeFlows.flowsOfOtherProxies(Set.copyOf(numbers.proxies().values()));
@@ -199,7 +200,7 @@ final class PeriodicCounts {
         return state.conditions().drains().values().stream().anyMatch(PeriodicCounts::isCounted);
     }
 
-    /** Counting continues after the timeout, so that the operator can see when the last connection has ended. */
+    /** Whether to count a drain's connections. That continues after a timeout, to show when the last one ends. */
     private static boolean isCounted(Drain drain) {
         return drain instanceof Drain.Draining
                 || drain instanceof Drain.TimedOut && drain.course().current() > 0;

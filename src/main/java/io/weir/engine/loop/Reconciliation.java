@@ -62,7 +62,7 @@ final class Reconciliation {
         this.peerUpdates = new PeerUpdates(outbox);
     }
 
-    /** Commands stay in the mailbox until the interfaces are known. */
+    /** Whether the interfaces are known. Until then, commands stay in the mailbox. */
     boolean isReady() {
         return state.links().isPresent();
     }
@@ -98,7 +98,7 @@ final class Reconciliation {
         return facts.size() + commands.size();
     }
 
-    /** Publishes after an internal error. If that fails too, the next iteration publishes. */
+    /** Publishes a snapshot after an internal error. If that fails too, the next iteration publishes one. */
     private void publishAfter(RuntimeException broken) {
         try {
             publish();
@@ -134,7 +134,7 @@ final class Reconciliation {
         }
     }
 
-    /** If this fails, the next iteration retries within a second. */
+    /** Reports a pending network change to the data path. After a failure, it is retried within a second. */
     private void reportNetworkChange(long now) {
         if (networkChanged) {
             try {
@@ -168,7 +168,7 @@ final class Reconciliation {
         boolean retires = retirementChecks.isDue(now)
                 && plan.filter(last -> !last.retirements().since().isEmpty()).isPresent();
         if (isReady() && (factsChanged || due || retires || !commands.isEmpty() || !idle.isEmpty())) {
-            Set<Integer> first = idle; // a target that is idle now may not be idle after the first batch
+            Set<Integer> first = idle; // only for the first batch, which may give idle targets new flows
             for (List<PendingCommand> batch : Mailbox.batches(commands)) {
                 reconcile(batch, first, now);
                 first = Set.of();
@@ -193,7 +193,7 @@ final class Reconciliation {
             if (!commandErrors.isEmpty() && mustRollBack(commands, before)) {
                 throw new DataplaneException(String.join("; ", commandErrors), 0);
             }
-            sendToPeers(); // before the answer, so that the caller can store a decision together with its fact
+            sendToPeers(); // before answering, so that the caller can store the resulting shared fact
             publish();
             answer(accepted, commandErrors);
         } catch (DataplaneException refused) {
@@ -202,7 +202,7 @@ final class Reconciliation {
                 rollBack(before, now);
             }
             publish();
-            // Commands that accept() refused have their answer already. Completing a future twice changes nothing.
+            // This skips commands that accept() has refused, because a future completes only once.
             commands.forEach(command -> command.answer().completeExceptionally(refused));
         } catch (RuntimeException broken) {
             if (mustRollBack(commands, before)) {
@@ -293,8 +293,8 @@ final class Reconciliation {
     }
 
     /**
-     * The hook errors that fail a command. An interface that was found only through the routing table does not count,
-     * because its replies are still translated where they leave the host.
+     * The hook errors that make a command fail. Errors on a reply interface that was only detected from the routing
+     * table are ignored, because the replies are still translated on the interface where they leave the host.
      */
     private List<String> commandErrors(Map<String, String> hookErrors) {
         return hookErrors.entrySet().stream()

@@ -21,7 +21,7 @@ final class RetirementChecks {
 
     private static final long INTERVAL_MS = 5_000;
 
-    /** The pause after a walk is at least this many times as long as the walk. */
+    /** The pause after a flow table walk is at least this multiple of the walk's duration. */
     private static final int PAUSE_FACTOR = 20;
 
     private final ActiveFlows flows;

@@ -50,7 +50,7 @@ final class RouteChanges {
 
     /** How a route chooses a target. */
     private record Choice(Group group, boolean persistent) {
-        /** The order of the targets is ignored, as in the report of a reload. */
+        /** Whether both choose targets alike. The order of the targets is ignored, as in a reload's report. */
         boolean isLike(Choice other) {
             return equals(other)
                     || persistent == other.persistent
@@ -73,9 +73,7 @@ final class RouteChanges {
         return differing(lists.before().orElse(List.of()), lists.after().orElse(List.of()), naming);
     }
 
-    /**
-     * Skips items that are the same object in both lists, so that one change among many routes does not hash them all.
-     */
+    /** The items that differ between two lists. Identical objects are skipped, to avoid hashing every route. */
     private static <T> List<Versions<T>> differing(List<T> before, List<T> after, Function<T, String> naming) {
         int[] positions = Alignment.of(before, after);
         Map<String, T> gone = new LinkedHashMap<>();

@@ -24,7 +24,7 @@ import java.util.TreeMap;
  */
 final class GroupNumbers {
 
-    /** The group map (bpf/abi/config_maps.h) has two entries for each group. */
+    /** The maximum number of groups. The group map (bpf/abi/config_maps.h) has two entries per group. */
     static final int CAPACITY = 32_768;
 
     private final SharedMap.Edit<GroupKind, Integer> numbers;
@@ -72,7 +72,7 @@ final class GroupNumbers {
         }
     }
 
-    /** Removes one user of a group. Call this after all claims, so that a group that stays in use is never freed. */
+    /** Removes one user of a group. Call this after adding all new users, so that a group in use is never freed. */
     void release(GroupKind kind) {
         if (uses.add(of(kind), -1) == 0) {
             tables.release(kind);
@@ -95,7 +95,7 @@ final class GroupNumbers {
         }
     }
 
-    /** Groups without a user. */
+    /** The groups that no listener or route uses any more. */
     Set<GroupKind> gone() {
         Set<GroupKind> gone = new LinkedHashSet<>(loose);
         gone.removeIf(kind -> uses.of(of(kind)) > 0);

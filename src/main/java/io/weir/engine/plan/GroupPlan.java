@@ -78,7 +78,7 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
         for (int position = 0; position < group.targets().size(); position++) {
             Target target = group.targets().get(position);
             List<Endpoint> endpoints = TargetEndpoints.endpoints(target, state.observed());
-            // A host name with addresses of both families is one server, which needs only one tunnel.
+            // A host name is one server, so tunnel across families only if it has no address of the VIP's family.
             if (vipFamily.isPresent()
                     && endpoints.stream().noneMatch(place -> place.address().family() == vipFamily.get())) {
                 tunnelled.addAll(endpoints);
@@ -122,8 +122,8 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
     }
 
     /**
-     * A drained target keeps its stored clients even after the drain has ended, because FTP's data proxy drains long
-     * before its control proxy.
+     * Whether a drained target keeps its persistence entries. It does even after the drain has ended, because with FTP
+     * the data proxy finishes draining long before the control proxy.
      */
     private static boolean keepsClients(Place place, WeightInputs weighing) {
         List<Exclusion> exclusions = place.member().candidate().exclusions();
@@ -177,7 +177,7 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
                 .orElse(true);
     }
 
-    /** An endpoint that is in the group twice gets the sum of its weights. */
+    /** The input for one family's table. An endpoint that is in the group twice gets the sum of its weights. */
     private static TableDemand demand(
             List<PlannedTarget> targets, Function<Endpoint, Family> clientFamily, Family family, TableOrder order) {
         List<PlannedTarget> sorted = new ArrayList<>();
@@ -186,7 +186,7 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
                 sorted.add(target);
             }
         }
-        sorted.sort(Comparator.comparing(PlannedTarget::place)); // usually sorted already, which makes this one pass
+        sorted.sort(Comparator.comparing(PlannedTarget::place)); // usually sorted already, so this takes linear time
         int[] configured = new int[sorted.size()];
         List<Member> members = new ArrayList<>();
         int different = 0;

@@ -72,8 +72,8 @@ public final class Hooks {
     }
 
     /**
-     * The interfaces on which replies arrive. Replies of a target on this host are translated where they leave it. They
-     * pass the loopback interface only when this node carries a peer's flow whose source address has moved here.
+     * The interfaces on which replies arrive. Loopback is needed only in a cluster, for a flow taken over from a peer
+     * together with its source address. Other replies of local targets are translated where they leave the host.
      */
     private static Collection<String> replyInterfaces(Desired desired, ReplyPaths replies) {
         Set<String> names = new HashSet<>(replies.targets().keySet());
@@ -103,7 +103,7 @@ public final class Hooks {
         purposes.computeIfAbsent(name, key -> EnumSet.noneOf(Purpose.class)).add(purpose);
     }
 
-    /** A renamed interface stays attached until the configuration changes. */
+    /** The installed hook of an interface that was renamed. It stays attached until the configuration changes. */
     private static Optional<Hook> renamed(State state, Image installed, String name) {
         return Optional.ofNullable(installed.hooks().get(name))
                 .filter(hook -> state.links().stream()
@@ -116,7 +116,7 @@ public final class Hooks {
                 || state.desired().orElseThrow().settings().replyInterfaces().isPresent();
     }
 
-    /** Keeps the hooks that an earlier process attached for replies until the routing table is known. */
+    /** Keeps an earlier process's hooks on reply interfaces while the routing table is still unknown. */
     private static void keepInstalled(State state, Image installed, Map<String, Hook> hooks) {
         installed.hooks().forEach((name, hook) -> {
             if (exists(state, name, hook) && !installed.parameters().retiring().containsKey(hook.interfaceIndex())) {

@@ -73,7 +73,7 @@ public record Ids(
     public record Groups(
             SharedMap<GroupKind, Integer> numbers, UseCounts uses, Map<Integer, Long> freed, BitSet taken) {}
 
-    /** Zero is not a valid number, because the maps start zeroed and zero means a missing entry. */
+    /** The first valid number. The maps start zeroed, so zero means a missing entry. */
     static final int FIRST = 1;
 
     /** Marks a target or port that is in use. */

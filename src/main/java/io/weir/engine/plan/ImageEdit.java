@@ -44,8 +44,8 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
     private static final int ROUTES = 262_144;
 
     /**
-     * Half of the source address map. The rest is for addresses that Weir chooses, addresses of peers, and removed
-     * addresses that flows still use.
+     * The limit for configured source addresses: half of their map. The rest is for addresses that Weir chooses,
+     * addresses of peers, and removed addresses that flows still use.
      */
     private static final int SOURCES = 128;
 

@@ -42,7 +42,7 @@ public record ImagePlan(
         return basis == State.UNKNOWN;
     }
 
-    /** Whether exactly this plan is installed. If so, the data path uses no other numbers. */
+    /** Whether exactly this plan is installed. If so, the maps contain no numbers other than the plan's. */
     boolean isInstalled(Image installed) {
         return !isRecovered()
                 && installed.targets() == image.targets()
@@ -51,7 +51,7 @@ public record ImagePlan(
                 && installed.routes() == image.routes();
     }
 
-    /** The parts that the changes do not affect, keyed by the identity of their proxy. */
+    /** The proxy plans that these changes do not affect, keyed by the identity of the proxy object. */
     Map<Proxy, ProxyPart> unaffectedParts(ObservedChanges difference) {
         Map<Proxy, ProxyPart> unaffected = new IdentityHashMap<>(parts.size());
         Predicate<Proxy> touched = difference.touched();

@@ -29,9 +29,9 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * {@code image = derive(desired, observed, ids, now)}: plans the image. Pure, so that tests can read the plan of a configuration.
- * An instance makes one plan: it reuses the parts of unchanged proxies, then new parts claim numbers and tables, then removed
- * parts release theirs.
+ * {@code image = derive(desired, observed, ids, now)}: plans the image. Pure, so that tests can read the plan of a
+ * configuration. An instance makes one plan: it reuses the plans of unchanged proxies, allocates numbers and tables for
+ * new and changed ones, and then releases those of removed ones.
  */
 public final class ImagePlanner {
 
@@ -111,7 +111,7 @@ public final class ImagePlanner {
         return plan(ids, goneSlices, listenerPorts.changed());
     }
 
-    /** Claims come before releases, so that a number that is still in use is never freed in between. */
+    /** Allocates numbers and tables. This precedes all releases, so that a number in use is never briefly freed. */
     private void claim(Map<Proxy, ProxyPart> unaffected, Map<String, Integer> proxies) {
         Map<String, ProxyPart> changed = changed(unaffected);
         for (Proxy proxy : desired.proxies()) {
@@ -127,7 +127,7 @@ public final class ImagePlanner {
         forEachUse(proxyParts.proxies().added(), proxyParts.routes().added(), groups::claim);
     }
 
-    /** The parts of changed and removed proxies, by name. */
+    /** The previous plans of changed and removed proxies, by name. */
     private Map<String, ProxyPart> changed(Map<Proxy, ProxyPart> unaffected) {
         Set<ProxyPart> kept = Collections.newSetFromMap(new IdentityHashMap<>());
         for (Proxy proxy : desired.proxies()) {
@@ -150,7 +150,7 @@ public final class ImagePlanner {
         forEachUse(proxyParts.proxies().removed(), proxyParts.routes().removed(), groups::release);
     }
 
-    /** Visits a group once for each proxy that has it as its default, and once for each route key that leads to it. */
+    /** Visits a group once per use: as a proxy's default group, or as the group of a route key. */
     private static void forEachUse(List<ProxyPart> proxies, List<RoutePart> routes, Consumer<GroupKind> visitor) {
         proxies.forEach(part -> visitor.accept(part.defaultGroup().kind()));
         routes.forEach(
@@ -179,7 +179,7 @@ public final class ImagePlanner {
                     .forEach(key ->
                             groups.switches(groups.of(route.group().kind()), Optional.ofNullable(routes.get(key))));
         }
-        if (!isPreviousInstalled) { // only the maps show which listeners and routes use a number
+        if (!isPreviousInstalled) { // the maps may differ from the previous plan, so consult both
             for (Image image : List.of(previous.image(), installed.image())) {
                 image.services()
                         .forEach((key, service) ->

@@ -42,8 +42,8 @@ final class ListenerPorts {
     }
 
     /**
-     * @param added the added proxy parts
-     * @param claimed the claimed target indices, by listener port
+     * @param added the plans of the added proxies
+     * @param claimed the target indices that they use, by listener port
      * @param gone the freed target indices, which have no flows
      */
     void settle(List<ProxyPart> added, Map<PortRange, Set<Integer>> claimed, Set<Integer> gone) {
@@ -108,8 +108,8 @@ final class ListenerPorts {
     }
 
     /**
-     * Recovers the ports from the maps of an earlier process. The settings map shows which ports may belong to ranges;
-     * adjacent ones with the same bits are joined again.
+     * Recovers the ports from the maps of an earlier process. Adjacent ports with the same bits are merged into a range
+     * if the settings map marks their block as containing ranges.
      */
     static SharedMap<PortRange, ListenerPort> recovered(Image image, long now) {
         Map<PortRange, ListenerPort> found = new HashMap<>();

@@ -21,7 +21,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The observations that have changed since the last plan. Parts that they do not affect are reused.
+ * The observations that have changed since the last plan. Unaffected proxy plans are reused.
  *
  * @param links the added, removed and changed interfaces
  * @param hosts the host names whose addresses have changed
@@ -88,7 +88,7 @@ public record ObservedChanges(
                 || proxy.sniRoutes().stream().anyMatch(route -> concerns(route.group()));
     }
 
-    /** A listener with an address does not depend on interfaces. */
+    /** Whether the changes affect the proxy's listener. A listener with a VIP does not depend on interfaces. */
     private boolean concernsListener(Proxy proxy) {
         Listen listen = proxy.listen();
         return listen.address().isEmpty()
@@ -106,7 +106,7 @@ public record ObservedChanges(
         return balancing || concerns(group) || !targets.isEmpty() && mayHaveChanged(name.proxy(), group);
     }
 
-    /** Any change may affect a named target, because its addresses are not known here. */
+    /** Whether a target of the group may have changed. Assumed for host names, whose addresses are unknown here. */
     private boolean mayHaveChanged(String proxy, Group group) {
         return group.targets().stream().anyMatch(target -> switch (target.destination()) {
             case Destination.Fixed fixed -> targets.contains(new ProxyTarget(proxy, fixed.endpoint()));

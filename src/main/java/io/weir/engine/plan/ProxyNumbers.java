@@ -24,7 +24,7 @@ final class ProxyNumbers {
 
     private ProxyNumbers() {}
 
-    /** @param unaffected the reused parts, which keep their numbers */
+    /** @param unaffected the reused proxy plans, which keep their numbers */
     static Map<String, Integer> assign(
             State state, Map<Proxy, ProxyPart> unaffected, ImagePlan previous, Installed installed) {
         List<Proxy> proxies = state.desired().orElseThrow().proxies();

@@ -31,8 +31,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Plans the parts of proxies during one plan, and collects the parts that were added and removed. For a changed proxy,
- * only its changed groups and routes are planned again.
+ * Builds each proxy's part of a plan, and collects the proxy, group and route parts that were added or removed. For a
+ * changed proxy, only its changed groups and routes are planned again.
  */
 final class ProxyParts {
 
@@ -93,7 +93,7 @@ final class ProxyParts {
         return new ProxyPlanner(proxy, number, Optional.empty()).part();
     }
 
-    /** Plans a proxy again, because it or an observation about it has changed. */
+    /** Plans a proxy again, because its configuration, interfaces, addresses or weights have changed. */
     ProxyPart changed(Proxy proxy, int number, ProxyPart before) {
         if (!before.proxy().listen().equals(proxy.listen())) {
             removed(before);
@@ -113,7 +113,7 @@ final class ProxyParts {
 
         /** Whether the inputs of the weights have changed, so that unchanged groups must be planned again too. */
         private final boolean hasNewWeightInputs;
-        /** Each group object is planned once, even if several routes have it. */
+        /** Caches the plan of each group object, because several routes may share one. */
         private final Map<Group, GroupPlan> plans = new IdentityHashMap<>();
 
         /** The plans of groups with session persistence, which need different tables. */
@@ -160,10 +160,7 @@ final class ProxyParts {
             return part;
         }
 
-        /**
-         * @param positions the index of each route in the previous part. Unchanged routes are searched only if that
-         *     part had a host name
-         */
+        /** Whether any route's source is a host name. Skips unchanged routes if the previous plan had no host name. */
         private boolean hasHosts(int[] positions) {
             boolean all = before.filter(ProxyPart::hasHosts).isPresent();
             for (int i = 0; i < positions.length; i++) {
@@ -188,7 +185,7 @@ final class ProxyParts {
                     && !hasHosts;
             boolean holds = sameKeys
                     && !hasNewWeightInputs
-                    && difference.isNone(); // if so, an unchanged route object keeps its part
+                    && difference.isNone(); // whether unchanged routes can reuse their plans
             List<RoutePart.OfSource> made = new ArrayList<>(positions.length);
             for (int i = 0; i < positions.length; i++) {
                 if (positions[i] < 0) {
@@ -300,7 +297,7 @@ final class ProxyParts {
             return targets.isKnown(endpoint) ? targets.index(endpoint) : 0;
         }
 
-        /** A target whose interface is missing keeps its index, but does not get a new one. */
+        /** Allocates the indices of a group's targets. One whose interface is missing only keeps an existing index. */
         private int[] claim(GroupPlan plan) {
             int bits = PortBits.target(proxy.listen().protocols());
             int[] indices = plan.targets().stream()

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Counts the targets whose replies arrive on each interface.
  *
- * @param paths the routes that were counted, compared by identity
+ * @param paths the interface of each target, as it was counted; compared by identity
  * @param targets the number of targets, by interface name
  */
 public record ReplyPaths(Optional<Map<Endpoint, String>> paths, Map<String, Integer> targets) {

@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 
 /**
  * Tracks <em>retiring</em> interfaces. An interface that has lost its last listener takes no new connections, but stays
- * attached until its connections have ended. A flow record does not name its interface. So the interface waits for all
- * flows that began before it retired and whose proxy has listened there or has been removed.
+ * attached until its connections have ended. Flow records do not name their interface, so it waits for every flow that
+ * may use it: those that began before it retired, of proxies that listened there or were removed.
  *
  * @param listeners the existing proxies that listen or have listened on each attached interface, by interface index
  * @param since when each retiring interface began to retire, by interface index
@@ -27,13 +27,12 @@ import java.util.stream.Stream;
 public record Retirements(
         Map<Integer, Set<Integer>> listeners, Map<Integer, Long> since, Set<Integer> inherited, long startedAt) {
 
-    /** Added to a flow's age, because the data path takes new connections until the plan is written, and ages are whole seconds. */
+    /**
+     * A margin for a flow's age, because ages are whole seconds and flows can still begin until the plan is installed.
+     */
     private static final long MARGIN_MS = 2_000;
 
-    /**
-     * The maps do not record when an interface retired, so it waits for all flows that began before this process
-     * started.
-     */
+    /** Recovers retiring interfaces from the maps. These store no time, so each waits for all flows older than now. */
     static Retirements recovered(Image image, long now) {
         Map<Integer, Set<Integer>> retiring = image.parameters().retiring();
         Map<Integer, Long> since = new HashMap<>();

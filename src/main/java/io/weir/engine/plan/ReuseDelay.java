@@ -8,7 +8,7 @@ import java.util.Set;
 /** How long freed numbers wait before they are reused. */
 public final class ReuseDelay {
 
-    /** Longer than any packet takes between looking up a group and reading its slice: programs run for microseconds. */
+    /** The delay for groups and slices, far longer than the microseconds for which a packet can still use them. */
     static final long IN_FLIGHT_MS = 2_000;
 
     private static final Duration TARGET = Duration.ofSeconds(60);

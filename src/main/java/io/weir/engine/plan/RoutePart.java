@@ -13,7 +13,7 @@ sealed interface RoutePart {
 
     GroupPart group();
 
-    /** The route's keys in the maps, except those that an earlier route has. Empty if the proxy has no listener. */
+    /** The route's map keys, except duplicates of an earlier route's keys. Empty if the proxy has no listener. */
     List<? extends Match> keys();
 
     record OfSource(SourceRoute route, GroupPart group, List<RouteKey> keys, RouteStatus status) implements RoutePart {}

@@ -4,7 +4,7 @@ import io.weir.engine.image.Image.Slice;
 import java.util.BitSet;
 import java.util.OptionalInt;
 
-/** Allocates parts of the slots array, first fit. */
+/** Allocates ranges of the slots array, first fit. */
 final class SliceSpace {
 
     /** The capacity of the slots map (bpf/abi/config_maps.h). */
@@ -47,7 +47,7 @@ final class SliceSpace {
         return taken.get(slice.offset(), slice.offset() + slice.size()).cardinality();
     }
 
-    /** Whether a table of this size may be added: large tables leave room for small ones. */
+    /** Whether a table of this size may be added. Part of the array is reserved for small tables. */
     boolean allows(int size) {
         int after = used + size;
         return after <= (size <= SMALLEST ? CAPACITY : size <= SMALL ? FOR_SMALL : FOR_ANY);

@@ -36,7 +36,7 @@ public final class SnapshotBuilder {
         return Collections.unmodifiableMap(names);
     }
 
-    /** The routes are views, not copies: there may be ten thousand, of which only one has changed. */
+    /** A proxy's status. Its routes are views, because copying ten thousand of them for one change would be slow. */
     static ProxyStatus proxy(
             Proxy proxy,
             int number,

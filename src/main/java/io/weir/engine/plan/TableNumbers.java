@@ -89,9 +89,7 @@ final class TableNumbers {
         return slice;
     }
 
-    /**
-     * Finds a table with equal content, or else allocates one. That is also how tables are found again after a restart.
-     */
+    /** Reuses a table with equal content, such as one left by an earlier process, or else allocates a new one. */
     private Slice findOrAllocate(TableDemand demand) {
         Map<Integer, Slots> filled = new HashMap<>();
         for (int size : demand.sizes()) {
@@ -145,13 +143,13 @@ final class TableNumbers {
                         .toList());
     }
 
-    /** Adds a user to a group's tables. */
+    /** Increments the reference counts of a group's tables. */
     void claim(GroupKind kind) {
         use(kind.v4(), 1);
         use(kind.v6(), 1);
     }
 
-    /** Removes a user from a group's tables. */
+    /** Decrements the reference counts of a group's tables. */
     void release(GroupKind kind) {
         use(kind.v4(), -1);
         use(kind.v6(), -1);
@@ -189,7 +187,7 @@ final class TableNumbers {
         freed.put(slice, now);
     }
 
-    /** Slices whose use may have changed. */
+    /** The slices whose reference counts may have changed. */
     Set<Slice> touched() {
         return touched;
     }

@@ -38,7 +38,7 @@ final class TargetNumbers {
     }
 
     /**
-     * Adds a user to a target, and returns the target's index.
+     * Increments a target's reference count, and returns the target's index.
      *
      * @param portBits the TARGET bits of the protocols that the target serves
      */
@@ -56,7 +56,7 @@ final class TargetNumbers {
         return index;
     }
 
-    /** Removes one user from each of these indices. */
+    /** Decrements the reference count of each of these target indices. */
     void release(int[] indices) {
         for (int index : indices) {
             if (uses.add(index, -1) == 0) {

@@ -19,8 +19,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Checks whether a configuration fits, by planning it for an empty data path on a host with all of its interfaces. Only
- * a full plan can show that, because tables are shared and shrink when space is short.
+ * Checks whether a configuration fits into the maps, by planning it for an empty data path as if all its interfaces
+ * existed. Adding up sizes would not work, because tables are shared and shrink when space is short.
  */
 public final class TrialPlan {
 

@@ -20,8 +20,8 @@ public record PersistenceEntry(Key key, Optional<Endpoint> server, Duration age,
     public record Key(int group, Cidr client) {}
 
     /**
-     * Merges two entries: the younger one wins. It gets the later expiry of the two if both name the same host, or if
-     * it is a cleared entry.
+     * Merges two entries; the newer one wins. If it is a cleared entry, or if both name the same host, the result gets
+     * the later of the two expiry times.
      */
     public PersistenceEntry merged(PersistenceEntry other) {
         PersistenceEntry younger = other.age.compareTo(age) < 0 ? other : this;

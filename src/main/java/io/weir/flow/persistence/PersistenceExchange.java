@@ -15,11 +15,11 @@ import java.util.function.Predicate;
 
 /**
  * Keeps the persistence tables of all nodes equal. When a peer's link comes up, it gets the whole table, and then this
- * node's changes. A link delivers all frames or goes down, so nothing is acknowledged. Until the next round, a peer
- * knows a new client only from the shadow of its connection.
+ * node's changes in periodic rounds. A link delivers all frames or goes down, so nothing is acknowledged. Between
+ * rounds, a peer knows a new client only from its replicated connection.
  */
 public final class PersistenceExchange {
-    /** The link is shared with flows, which must not wait behind a whole table. */
+    /** The maximum number of frames sent at once, so that flows on the same link do not wait behind a whole table. */
     private static final int FRAMES_IN_ROUND = 16;
 
     /** Rounds overlap by more than one tick of the data path's clock, so that no change is missed. */

@@ -70,7 +70,7 @@ public final class PersistenceFrames {
 
     private static List<PersistenceEntry> entries(ByteBuffer in) {
         List<PersistenceEntry> entries = new ArrayList<>();
-        in.get(); // the version
+        in.get(); // skips the version byte
         while (in.hasRemaining()) {
             PersistenceEntry.Key key = new PersistenceEntry.Key(
                     in.getInt(), new Cidr(IpAddress.ofBytes(Frames.bytes(in)), in.get() & 0xff));

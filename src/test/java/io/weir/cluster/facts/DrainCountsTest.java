@@ -19,7 +19,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Whose connections a drain waits for, as seen by one node's exchange. */
+/** Tests which peers a drain waits for, using the fact exchange of a single node. */
 class DrainCountsTest extends FactExchangeFixture {
 
     @Test
@@ -125,7 +125,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_restored_drain_waits_for_its_peers_and_without_a_fact_loses_to_any_undrain() {
+    void a_restored_drain_waits_for_peers_and_any_undrain_ends_it_if_it_was_never_shared() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         Drain running = Drain.start(new Drain.Event.Start(TIMEOUT, 0), 0);
         exchange.restore(Map.of(), Conditions.NONE.withDrains(Map.of(TARGET, running)), Set.of(OTHER), at(0));

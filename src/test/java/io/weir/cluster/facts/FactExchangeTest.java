@@ -15,7 +15,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** The exchange as seen by one node. The simulation tests several. */
+/** Tests the fact exchange of a single node. The simulation tests cover several nodes. */
 class FactExchangeTest extends FactExchangeFixture {
 
     @Test
@@ -82,7 +82,7 @@ class FactExchangeTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_peer_whose_clock_is_far_ahead_is_counted_and_can_be_contradicted() {
+    void facts_with_a_future_timestamp_are_counted_and_can_still_be_overruled() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         SharedFact.Drain farAhead = drain(WALL + 3_600_000);
         exchange.received(PEER, facts(farAhead), at(1));
@@ -114,7 +114,7 @@ class FactExchangeTest extends FactExchangeFixture {
     }
 
     @Test
-    void only_frames_with_forced_health_have_a_version_that_earlier_nodes_drop() {
+    void only_frames_with_health_overrides_use_the_newer_frame_version() {
         HybridTime at = new HybridTime(WALL, 0, PEER);
         FactKey key = new FactKey(TARGET, Kind.FORCED);
         AgedFact forced = new AgedFact(key, new SharedFact.Forced(Optional.of(false), at), 0);

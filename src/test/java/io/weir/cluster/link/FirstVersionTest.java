@@ -87,7 +87,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void the_standing_comes_last_and_fits_the_frame_that_the_first_version_accepts() throws IOException {
+    void the_readiness_fields_come_last_and_fit_the_frame_size_of_version_1() throws IOException {
         Identity first = identity("n".repeat(64), 3);
         Identity.Standing standing = new Identity.Standing(
                 true,

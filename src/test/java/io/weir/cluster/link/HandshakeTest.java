@@ -129,7 +129,10 @@ class HandshakeTest {
                         .call(LinkKind.CONTROL, _ -> {}, new ByteArrayInputStream(reply), new ByteArrayOutputStream()));
     }
 
-    /** The node has not seen the session before, but its own nonce is different. */
+    /**
+     * The second node cannot recognize the replay, but it chooses a different nonce, so the recorded messages are
+     * invalid.
+     */
     @Test
     void a_recorded_session_is_refused_by_another_node() throws IOException {
         Pair pair = Pair.of(Pair.ONE, Pair.ONE);

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Forward secrecy between two current nodes, and which callers can cause public key operations. */
+/** Tests forward secrecy, and that unauthenticated callers cannot trigger expensive public key operations. */
 class KeyExchangeTest {
 
     private static final int HELLO_BYTES = 4 + 3 + 32 + 8;
@@ -35,7 +35,7 @@ class KeyExchangeTest {
     }
 
     @Test
-    void each_side_makes_one_key_for_each_session() throws IOException {
+    void each_side_generates_one_ephemeral_key_per_session() throws IOException {
         Pair pair = pair(new Pipe(), new Pipe());
         assertThat(pair.caller.forwardSecret()).isTrue();
         assertThat(pair.called.forwardSecret()).isTrue();

@@ -36,7 +36,7 @@ class SessionCipherTest {
     }
 
     @Test
-    void this_host_has_libcrypto_so_that_both_ways_are_tested() {
+    void libcrypto_is_available_so_that_both_implementations_are_tested() {
         assertThat(NativeGcm.OF_THIS_HOST).isPresent();
     }
 

@@ -115,7 +115,7 @@ public final class Wires implements AutoCloseable {
         try {
             closeable.close();
         } catch (Exception gone) {
-            // The socket is closed anyway.
+            // There is nothing left to clean up.
         }
     }
 

@@ -62,7 +62,7 @@ class HistoryTest {
     }
 
     @Test
-    void lists_of_first_revisions_are_compared_only_until_a_second_revision_exists() {
+    void client_lists_of_first_revisions_are_compared_only_until_a_second_revision_exists() {
         Header plain = revision(Optional.empty(), 1, "text\n");
         Header first = revision(Optional.empty(), 1, "text\n;; weir-list 1 old\n");
         Header later = revision(Optional.empty(), 9, "text\n;; weir-list 1 new\n");
@@ -95,7 +95,7 @@ class HistoryTest {
     }
 
     @Test
-    void a_change_on_a_node_that_missed_more_revisions_than_are_kept_is_lost() {
+    void a_change_based_on_a_pruned_revision_counts_as_lost() {
         List<Header> chain = chain(210);
         Header other = revision(Optional.of(chain.getFirst()), 100, "other");
 

@@ -84,7 +84,7 @@ class RevisionFilesTest {
     }
 
     @Test
-    void a_running_node_stores_its_revision_and_the_parent_again_when_the_directory_is_emptied() throws IOException {
+    void the_running_revision_and_its_parent_are_rewritten_if_their_files_are_deleted() throws IOException {
         RevisionFiles files = open();
         Revision first = Revision.parse(FORMAT_1);
         Revision second = after(first, "second");

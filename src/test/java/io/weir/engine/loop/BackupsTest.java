@@ -67,7 +67,7 @@ class BackupsTest {
     }
 
     @Test
-    void a_route_that_needs_a_replaced_target_does_not_bring_it_back_for_the_others() {
+    void a_group_stays_on_its_backup_even_if_another_route_uses_the_recovered_primary() {
         apply(
                 ":failback false :default-target [\"10.0.0.1:80\" {:ip \"10.0.0.3\" :port 80 :backup true}] :source-routes [{:source \"10.9.0.0/16\" :target \"10.0.0.1:80\"}]");
         happen("-1");

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which targets get connections: new targets only after a check, and this node's own results take precedence. */
+/** Tests how check results select targets. New targets wait for a check, and local results beat those of peers. */
 class CheckResultsTest {
 
     private static final NodeId SELF = new NodeId("lb-1");

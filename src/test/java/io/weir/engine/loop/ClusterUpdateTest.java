@@ -142,7 +142,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void unsharing_a_kind_discards_the_peers_facts_and_keeps_local_ones() {
+    void disabling_sharing_discards_the_peers_facts_and_keeps_local_ones() {
         rig.tell(drain(at(1, PEER), Optional.empty()));
         rig.tell(new ClusterUpdate(
                 SELF,
@@ -168,7 +168,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void unsharing_a_kind_discards_earlier_queued_updates_but_not_later_ones() {
+    void disabling_sharing_discards_earlier_queued_updates_but_not_later_ones() {
         rig.engine.tell(drain(at(1, PEER), Optional.empty()));
         rig.engine.tell(ClusterUpdate.without(SELF, Set.of(Kind.DRAIN)));
         rig.tell(new ClusterUpdate(
@@ -226,7 +226,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void a_peers_automatic_open_is_ignored_if_the_local_breaker_is_disabled() {
+    void a_circuit_tripped_on_a_peer_is_ignored_if_the_local_breaker_is_disabled() {
         rig.tell(circuit(new SharedFact.Circuit(1, true, false, "5 errors", at(1, PEER))));
 
         assertThat(circuit().state()).isEqualTo(CircuitStatus.State.CLOSED);

@@ -47,12 +47,12 @@ class ConvergenceTest {
     private static final List<String> INTERFACES = List.of("eth0", "eth1", "eth2");
 
     @Test
-    void any_history_converges_without_a_wrong_target_on_the_way() {
+    void random_changes_converge_and_never_select_a_wrong_target() {
         Seed.times(150, random -> settled(random, 60, false).assertAllIsAsWanted());
     }
 
     @Test
-    void any_history_converges_although_writes_fail_at_random() {
+    void random_changes_converge_although_writes_fail_at_random() {
         Seed.times(150, random -> settled(random, 60, true).assertAllIsAsWanted());
     }
 
@@ -92,7 +92,7 @@ class ConvergenceTest {
     }
 
     @Test
-    void a_long_history_never_leads_to_a_wrong_target() {
+    void a_long_series_of_changes_never_selects_a_wrong_target() {
         Seed.times(1, random -> {
             History history = new History(true);
             for (int i = 0; i < Seed.thinned(10_000); i++) {
@@ -383,7 +383,10 @@ class ConvergenceTest {
             }
         }
 
-        /** Routes belong to a proxy. A protocol that is about to be removed may already use the new routes. */
+        /**
+         * A listener's key regardless of protocol. Routes are per proxy, so a protocol about to be removed may use new
+         * routes.
+         */
         private static ServiceKey place(ServiceKey key) {
             return new ServiceKey(key.address(), key.interfaceIndex(), key.port(), Protocol.TCP);
         }

@@ -217,7 +217,7 @@ class EngineTest {
     }
 
     @Test
-    void the_latest_queued_links_win_and_queued_names_are_merged() {
+    void queued_interface_lists_are_replaced_and_queued_dns_results_are_merged() {
         rig.apply("web: eth0 80 tcp -> 10.0.0.1:80; a.example -> 10.0.0.2:80; b.example -> 10.0.0.2:80");
         rig.engine.tell(names("a.example", "192.0.2.1"));
         rig.engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));

@@ -160,7 +160,7 @@ class ReplaceTest {
     }
 
     @Test
-    void a_contradiction_is_refused_before_anything_is_written() {
+    void an_inconsistent_configuration_is_refused_before_anything_is_written() {
         assertThat(replace(WEB, "again: eth0 80 tcp -> 10.0.0.1:80").exceptionNow())
                 .isInstanceOfSatisfying(
                         RefusedException.class,
