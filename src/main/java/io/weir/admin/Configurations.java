@@ -10,7 +10,7 @@ import java.util.Optional;
 /** Revisions of a node's configuration, and its differences from the peers and from its file. */
 public interface Configurations {
 
-    /** Empty without {@code :revisions true}. */
+    /** The node's revisions; empty without {@code :revisions true}. */
     Optional<? extends Revisions> revisions();
 
     /**

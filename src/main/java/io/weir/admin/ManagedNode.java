@@ -27,7 +27,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Everything of the node that the admin API can read or change.
+ * The parts of the node that the admin API can read or change.
  *
  * @param operations the Java API
  * @param weights changes the weight of one target
@@ -89,11 +89,11 @@ public record ManagedNode(
     /** Changes one weight atomically, so that concurrent changes to the group are preserved. */
     @FunctionalInterface
     public interface Weights {
-        /** Without a source and a host name, the target is in the proxy's default group. */
+        /** Sets a target's weight. Without {@code source} and {@code hostname}, changes the default group. */
         void set(String proxy, Optional<Source> source, Optional<String> hostname, String target, int weight);
     }
 
-    /** A node in standby takes no VIP, also after a reboot. */
+    /** Controls standby. A node in standby takes no VIP, even after a reboot. */
     public interface Standby {
 
         boolean isOn();

@@ -68,7 +68,7 @@ public final class Changes {
         return List.copyOf(changes.found);
     }
 
-    /** Compares two maps from a path to the tree at that path. */
+    /** Compares two maps whose keys are configuration paths and whose values are the subtrees at those paths. */
     static List<Change> betweenParts(Map<String, Object> before, Map<String, Object> after) {
         Changes changes = new Changes(false, false);
         both(before, after).forEach(path -> changes.compare(path, before.get(path), after.get(path)));
@@ -102,8 +102,8 @@ public final class Changes {
         if (before instanceof Map<?, ?> old && after instanceof Map<?, ?> current) {
             both(old, current).forEach(key -> compare(Paths.key(path, key), old.get(key), current.get(key)));
         } else if (path.endsWith(".sni-routes") && (before == null || after == null)) {
-            // Report each SNI route separately even if the whole list is added or removed, because a single line would
-            // be truncated. A whole list of source routes stays one change, because API callers rely on that path.
+            // If a whole list of SNI routes is added or removed, report each route, because one line would be
+            // truncated. A list of source routes stays one change, because API callers rely on the path of that change.
             compare(path, before == null ? List.of() : before, after == null ? List.of() : after);
         } else if (before instanceof List<?> earlier
                 && after instanceof List<?> later
@@ -165,8 +165,8 @@ public final class Changes {
     }
 
     /**
-     * Whether the value has an effect in either configuration. Settings of an admin API or cluster that is disabled in
-     * both need no restart.
+     * Whether the setting has an effect. Admin API or cluster settings have none, and need no restart, if that feature
+     * is disabled in both configurations.
      */
     private boolean isInEffect(String path) {
         return (hasAdmin || !path.startsWith(ADMIN + ".")) && (hasCluster || !path.startsWith(CLUSTER + "."));

@@ -4,7 +4,7 @@ import io.weir.config.edn.ConfigFinding;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** A configuration has errors. Carries all of them. */
+/** Thrown for an invalid configuration. Lists all of its errors. */
 public final class ConfigException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
@@ -39,7 +39,7 @@ public final class ConfigException extends RuntimeException {
         return fileName;
     }
 
-    /** One line for each error; also the message. */
+    /** The errors, one per line. The exception's message has the same lines. */
     public List<String> lines() {
         return errors.stream().map(error -> error.render(fileName)).toList();
     }

@@ -54,7 +54,7 @@ public final class ConfigFile {
     private final Desired desired;
     private final Lines lines;
 
-    /** Empty if the text was not read from a file. */
+    /** The file; empty if the text was not read from a file. */
     private final Optional<Path> path;
 
     private ConfigFile(String name, Desired desired, Lines lines, Optional<Path> path) {
@@ -74,8 +74,8 @@ public final class ConfigFile {
     }
 
     /**
-     * Reads a running configuration that {@link ConfigText} wrote. It spells out all defaults, so it may exceed the
-     * usual size limits. Prefix files are not read: their lists keep only the stored checksums.
+     * Reads a running configuration that {@link ConfigText} wrote. That text spells out all defaults, so it may exceed
+     * the usual size limits. Prefix files are not read: their lists keep only the stored checksums.
      *
      * @throws ConfigException with all errors, also if the file cannot be read
      */
@@ -110,7 +110,7 @@ public final class ConfigFile {
         return text(file, MAX_BYTES);
     }
 
-    /** Reads the text of a saved revision. The size limit is doubled, because the text includes its lists of clients. */
+    /** Reads a saved revision. The size limit is doubled, because a revision embeds its :allow and :deny lists. */
     public static String revisionText(Path file) {
         return text(file, 2 * MAX_BYTES);
     }
@@ -148,7 +148,7 @@ public final class ConfigFile {
         Edn document = document(text, fileName, Heap.MAX_VALUES);
         try {
             return read(document, fileName);
-        } catch (ConfigException wrong) { // {"a":null} is valid EDN, too: a string and a keyword
+        } catch (ConfigException wrong) { // JSON such as {"a":null} parses as EDN, so check for it here too
             throw OtherFormat.in(text)
                     .or(() -> Lines.openString(document).map(line -> new ConfigFinding("", line, SyntaxHints.QUOTE)))
                     .map(error -> ConfigException.of(fileName, List.of(error)))
@@ -178,7 +178,7 @@ public final class ConfigFile {
         return new ConfigFile(fileName, desired, lines, Optional.empty());
     }
 
-    /** Reads all parts, so that all errors are found. After an error, the part is missing in the result or has its default. */
+    /** Reads every section, so that all errors are found. An invalid section is omitted or gets its default. */
     private static Desired decode(Value document, Lines lines) {
         Optional<Section> whole = Section.open(document, ALLOWED);
         if (whole.isEmpty()) {

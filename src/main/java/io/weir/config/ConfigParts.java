@@ -22,11 +22,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Reads a configuration, or a part of one, that a caller sends as JSON. The rules are those of the file, and the output of {@link
- * ConfigTree} is read back to an equal value. Paths in errors start at the part.
+ * Reads a configuration, or a part of one, that a caller sends as JSON. The rules are those of the file, and the output
+ * of {@link ConfigTree} is read back to an equal value. Paths in errors are relative to the part that is read.
  *
- * <p>Every method throws {@link ConfigException} with all errors. A tree consists of maps with string keys, lists, strings,
- * numbers, booleans, and {@code Optional.empty()} for null.
+ * <p>Every method throws {@link ConfigException} with all errors. A tree consists of maps with string keys, lists,
+ * strings, numbers, booleans, and {@code Optional.empty()} for null.
  */
 public final class ConfigParts {
 
@@ -70,7 +70,7 @@ public final class ConfigParts {
         return read(tree, ControlKeys.RATE_LIMITS);
     }
 
-    /** A prefix, an address or a host name. */
+    /** Parses the source of a route: a prefix, an address or a host name. */
     public static SourceRoute.Source source(String text) {
         return read(text, RouteKeys.SOURCE);
     }

@@ -24,7 +24,7 @@ public final class ConfigText {
         return written.text.append('\n').toString();
     }
 
-    /** The whole file on one line, because indentation can make it five times as long. */
+    /** Formats the whole configuration as one line, because indentation can make it five times as long. */
     public static String compact(Desired desired) {
         return line(ConfigTree.of(desired));
     }

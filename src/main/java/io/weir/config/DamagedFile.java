@@ -13,17 +13,17 @@ import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/**
- * Extracts the settings that the command line needs to find its node from a configuration file with errors, including
- * syntax errors.
- */
+/** Reads a configuration file that has errors, even syntax errors, far enough for the command line to find its node. */
 public final class DamagedFile {
 
     /** A comment, a string, the discard marker #_, a bracket, or a word. A string must end on its line. */
     private static final Pattern TOKEN =
             Pattern.compile(";.*|\"(?:[^\"\\\\\\n]++|\\\\.)*+\"|#_|[\\[\\]{}()]|[^\\s,\\[\\]{}()\";]+");
 
-    /** They are tried in this order. The API keys precede :bind, because a public address is only valid with a key. */
+    /**
+     * The admin API's settings, in the order in which they are tried. The API keys precede :bind, because a public
+     * address is only valid with an API key.
+     */
     private static final List<String> ADMIN_KEYS =
             List.of(":port", ":api-key", ":api-key-file", ":read-only-key-file", ":tls", ":bind");
 
@@ -35,7 +35,7 @@ public final class DamagedFile {
      */
     public static Optional<NodeLocation> location(Path file) {
         if (!Files.isRegularFile(file)) {
-            return Optional.empty(); // a pipe can be read only once
+            return Optional.empty(); // only regular files are read again, because a pipe can be read only once
         }
         try (InputStream stream = Files.newInputStream(file)) {
             return Optional.of(location(SavedText.decodeLeniently(stream.readNBytes(ConfigFile.MAX_BYTES))));

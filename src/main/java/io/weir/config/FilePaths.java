@@ -22,10 +22,7 @@ public final class FilePaths {
 
     private FilePaths() {}
 
-    /**
-     * Returns an error, by setting, for each file path or command that {@code wanted} changes. A default path counts as
-     * unchanged.
-     */
+    /** Returns an error for each file path or command that {@code wanted} changes. A default path is no change. */
     public static Map<String, String> moved(Desired running, Desired wanted) {
         Map<String, Path> present = of(running.settings());
         Map<String, String> wrong = new LinkedHashMap<>();
@@ -47,10 +44,7 @@ public final class FilePaths {
         return wrong;
     }
 
-    /**
-     * All file paths in the settings, by setting. Keys are recognized by their type, so new ones are covered
-     * automatically.
-     */
+    /** All file paths, by setting. They are found by their type, so that new settings are covered automatically. */
     static Map<String, Path> of(Settings settings) {
         Map<String, Path> found = new LinkedHashMap<>();
         collect(SETTINGS, SettingsKeys.STRUCTURE, settings, found);

@@ -52,8 +52,8 @@ public final class RunConditions {
     }
 
     /**
-     * A cluster without a keyring or {@code :insecure} is refused here and not by the parser, because published
-     * examples have neither.
+     * Refuses a cluster with neither a keyring nor {@code :insecure}. The parser accepts one, because published
+     * examples must stay valid.
      */
     private static void requireKeyring(Cluster cluster, Lines lines, ConfigFindings findings) {
         boolean open = cluster.keyringFile().isEmpty() && !cluster.insecure();

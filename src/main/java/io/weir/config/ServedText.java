@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 
 /**
  * A canonical text of the served configuration, which nodes compare with each other. It omits what may differ between
- * nodes: order, interface names and, with BGP, source addresses. It also omits defaults, so that versions with
- * different sets of keys agree.
+ * nodes: order, interface names and, with BGP, source addresses. It also omits defaults, so that a version with
+ * additional keys produces the same text.
  */
 public final class ServedText {
 

@@ -26,8 +26,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The part of a configuration that revisions hold: the proxies and the common settings. All other settings are local to
- * each node.
+ * The part of a configuration that the cluster shares as revisions: the proxies and the common settings. All other
+ * settings are local to each node.
  */
 public final class SharedText {
 
@@ -86,8 +86,7 @@ public final class SharedText {
      * Parses a revision and combines it with this node's local settings.
      *
      * @param own the node's settings; the text may repeat local ones, but not change them
-     * @param lists the only directory in which the text may name prefix files, because it comes from a peer or an API
-     *     caller
+     * @param lists the only directory from which prefix files are read, because the text is from a peer or API caller
      * @throws ConfigException with all errors
      */
     public static ConfigFile read(String text, String name, Settings own, Optional<Path> lists) {
@@ -218,8 +217,8 @@ public final class SharedText {
     }
 
     /**
-     * Derives a new peer's file from this node's file. It has no host-specific values, and no shared part, which comes
-     * from the revisions.
+     * Derives a new peer's file from this node's file. It omits host-specific values, and also the shared part, which
+     * the peer receives as a revision.
      */
     public static String forPeer(String file, Settings settings, Cluster.Seed self, Path keyring) {
         Map<String, Object> before = ShortTree.of(settings, "cluster"::equals);

@@ -89,7 +89,7 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
     }
 
     /**
-     * The lists that a text stores, by file.
+     * Extracts the prefix lists embedded in a configuration text, by file.
      *
      * @param name the text's name in error messages
      * @throws ConfigException if a line is malformed or of a later format

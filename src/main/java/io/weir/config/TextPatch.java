@@ -31,7 +31,7 @@ final class TextPatch {
         this.text = text;
     }
 
-    /** @param before the tree of the text; its lists must be in the same order as in the text */
+    /** @param before the parsed form of {@code text}, with its list items in the same order as in the text */
     static String apply(String text, Map<String, Object> before, Map<String, Object> after) {
         TextPatch patch = new TextPatch(text);
         patch.change(Span.of(text), "", before, after);

@@ -54,7 +54,7 @@ public record AdminApi(
         return apiKey.isPresent() || apiKeyFile.isPresent();
     }
 
-    /** Leaves the key out, because records are logged. */
+    /** Omits the API key, because these records are written to the log. */
     @Override
     public String toString() {
         return "AdminApi[enabled=" + enabled + ", bind=" + bind + ", port=" + port + ", key=" + hasKey() + ", tls="

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Matches the elements of a list, by identity, with those of an earlier version of the list. The common case, a
- * difference in one place, needs one pass and no hashing.
+ * Matches the elements of a list, by identity, with those of an earlier version of the list. If the lists differ in
+ * only one place, which is the common case, this takes one pass and no hashing.
  */
 public final class Alignment {
 
@@ -40,9 +40,7 @@ public final class Alignment {
         return positions;
     }
 
-    /**
-     * Returns the elements of {@code before} whose index is not in {@code positions}, that is, the removed elements.
-     */
+    /** Returns the removed elements: those of {@code before} whose index is not in {@code positions}. */
     public static <T> List<T> missing(List<T> before, int[] positions) {
         boolean[] kept = new boolean[before.size()];
         for (int position : positions) {

@@ -4,6 +4,6 @@ package io.weir.model;
 /** When a ready node announces a proxy's VIP by BGP. */
 public enum Announce {
     ALWAYS,
-    /** Only while at least one target accepts connections and is not unhealthy. */
+    /** The VIP is announced only while at least one target accepts connections and is not unhealthy. */
     WHEN_HEALTHY
 }

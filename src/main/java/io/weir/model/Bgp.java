@@ -14,8 +14,8 @@ public record Bgp(boolean enabled, int routeTable, Path controlSocket) {
     public static final Bgp DEFAULT = new Bgp(false, 179, Path.of("/run/bird/bird.ctl"));
 
     /**
-     * The highest allowed table. The routes are blackhole routes, so they must stay out of the kernel's own tables 253
-     * to 255.
+     * The highest allowed routing table number. Weir writes blackhole routes, which would drop traffic in the kernel's
+     * own tables 253 to 255.
      */
     public static final int LAST_TABLE = 252;
 

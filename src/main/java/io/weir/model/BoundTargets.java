@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Validates link-local targets. Their address is valid on only one interface (the zone), so they have no route. */
+/** Validates link-local targets. Their addresses are not routed: each is valid on only one interface, its zone. */
 public final class BoundTargets {
 
     private BoundTargets() {}
@@ -20,7 +20,7 @@ public final class BoundTargets {
         return Set.of();
     }
 
-    /** Finds link-local targets whose replies would be missed with these settings, and pairs that differ only in their zone. */
+    /** Reports link-local targets outside the reply interfaces, and targets that differ only in their zone. */
     static void check(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
         Set<String> caught = new HashSet<>(settings.replyInterfaces().orElse(List.of()));
         proxies.forEach(proxy -> caught.addAll(proxy.listen().interfaces()));

@@ -16,14 +16,14 @@ public record Change(String path, Optional<String> before, Optional<String> afte
     private static final int MAX_LENGTH = 100;
     private static final int MAX_DETAILED_LENGTH = 2000;
 
-    /** One line: {@code PATH: OLD -> NEW}, long values cut short. */
+    /** Formats the change as one line, {@code PATH: OLD -> NEW}, with long values truncated. */
     public String line() {
         return lineWith(Change::shortened);
     }
 
     /**
      * Like {@link #line()}, but shows a changed value in full, because the difference can be anywhere in it. An added
-     * or removed value can be a proxy with thousands of routes, and is truncated at 2,000 characters.
+     * or removed value is truncated at 2,000 characters, because it can be a proxy with thousands of routes.
      */
     public String detailedLine() {
         return lineWith(before.isPresent() && after.isPresent() ? UnaryOperator.identity() : Change::bounded);

@@ -46,7 +46,7 @@ public record CheckOptions(
         REPLICA
     }
 
-    /** Sends a payload, then reads until the response contains the expected one. Both are optional. */
+    /** One step of a check: an optional payload to send, then an optional payload to wait for in the response. */
     public record Step(Optional<Payload> send, Optional<Payload> expect) {}
 
     /** Bytes, or a pattern of bytes. */
@@ -55,11 +55,11 @@ public record CheckOptions(
             /** Text, encoded as UTF-8. */
             TEXT,
             HEX,
-            /** A Java regular expression in which each character matches one byte. It can be expected, but not sent. */
+            /** A Java regular expression in which each character matches one byte. Valid only for responses. */
             REGEX
         }
 
-        /** @throws IllegalArgumentException if the text does not have this form */
+        /** @throws IllegalArgumentException if {@code text} is not valid for {@code form} */
         public Payload {
             var _ = pattern(form, text);
         }

@@ -42,7 +42,7 @@ public record Cidr(IpAddress address, int prefixLength) {
         return other.family() == address.family() && mask(other, prefixLength).equals(address);
     }
 
-    /** Written by hand for speed, as in {@link IpAddress}. */
+    /** Faster than the record's generated method; see {@link IpAddress}. */
     @Override
     public boolean equals(Object other) {
         return this == other

@@ -64,7 +64,7 @@ public record Cluster(
                 false);
     }
 
-    /** A peer by address or name. */
+    /** A peer's address or host name, and its port. */
     public record Seed(String host, int port) {
 
         /** {@code host:port}, with brackets around an IPv6 address. */
@@ -106,7 +106,7 @@ public record Cluster(
 
         public static final Sync DEFAULT = new Sync(true, true, true, true, OptionalInt.empty());
 
-        /** One checking node is not enough, because it may have a local problem or die. */
+        /** The minimum number of nodes that check a target. A single node could have a local fault or die. */
         public static final int FEWEST_CHECKERS = 2;
 
         public Sync {
@@ -135,7 +135,7 @@ public record Cluster(
         return Records.with(this, "requireForwardSecrecy", true);
     }
 
-    /** Whether this node sends its connections to peers. */
+    /** Whether this node replicates its connections to peers. */
     public boolean sharesFlows() {
         return enabled && sync.conntrack();
     }
@@ -147,7 +147,7 @@ public record Cluster(
         }
     }
 
-    /** A hidden field: see {@link AnnotatedList}. */
+    /** How the bind address is chosen. Stored as a hidden field: see {@link AnnotatedList}. */
     private enum Binding {
         AS_WRITTEN,
         AUTO

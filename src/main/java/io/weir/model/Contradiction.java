@@ -18,7 +18,7 @@ public sealed interface Contradiction {
     /** Two proxies have the same listener. {@code first} is the index of the earlier one. */
     record ListenerTaken(int proxy, int first, Listener listener) implements Contradiction {}
 
-    /** The clients of a source route and the VIP have different families. */
+    /** A source route can never match, because its clients and the VIP have different address families. */
     record RouteUnreachable(int proxy, int route, Source source, Family clients, Family vip) implements Contradiction {}
 
     /** Two source routes have the same source. {@code first} is the index of the earlier one. */
@@ -71,11 +71,11 @@ public sealed interface Contradiction {
         }
     }
 
-    /** A target without a port, where the listener has a single one or the target's health is checked. */
+    /** A target that has no port but needs one, because its listener has a single port or its health is checked. */
     record NoPort(int proxy, Destination target, Why why) implements Contradiction {
 
         public enum Why {
-            /** Only a listener with several ports forwards to the port that the client connected to. */
+            /** The listener has one port. A target may omit its port only if the listener has several. */
             ONE_LISTENER_PORT,
             /** The target's health check needs a port. */
             CHECKED
@@ -110,12 +110,12 @@ public sealed interface Contradiction {
             this(place, PortRange.of(port), protocol);
         }
 
-        /** The port, or the first of several. */
+        /** The listener's port, or its first port if it has several. */
         public int port() {
             return ports.first();
         }
 
-        /** As in {@code port 80} or {@code ports 10000-10100}. */
+        /** The ports as text, such as {@code port 80} or {@code ports 10000-10100}. */
         public String portsText() {
             return (ports.isOnePort() ? "port " : "ports ") + ports;
         }

@@ -80,7 +80,7 @@ public record ControlPlane(
         }
     }
 
-    /** Limits of new connections, by client (IPv6 clients by /64) and by target. */
+    /** Rate limits for new connections, per client (per /64 for IPv6) and per target. */
     public record RateLimits(Optional<Rate> perSource, Optional<Rate> perTarget) {
         public static final RateLimits NONE = new RateLimits(Optional.empty(), Optional.empty());
 
@@ -110,13 +110,13 @@ public record ControlPlane(
         public static final int MAX = 100_000_000;
 
         public enum Count {
-            /** Each packet that would open a connection, also one with a forged address. */
+            /** Counts each packet that would open a connection, even if its source address is forged. */
             ATTEMPTS,
-            /** A completed TCP handshake, which proves the client's address. UDP is not limited. */
+            /** Counts only completed TCP handshakes, which a forged address cannot produce. UDP is not limited. */
             HANDSHAKES
         }
 
-        /** Counts attempts. */
+        /** Creates a limit that counts connection attempts. */
         public Rate(int perSecond, int burst) {
             this(perSecond, burst, Count.ATTEMPTS);
         }

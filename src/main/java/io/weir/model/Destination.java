@@ -8,7 +8,7 @@ public sealed interface Destination {
     /** The longest DNS name, in characters (RFC 1035, section 2.3.4). */
     int MAX_HOST_LENGTH = 253;
 
-    /** The port, 1 to 65535, or 0 for the port that the client connected to. */
+    /** The port, 1 to 65535. 0 means the port that the client connected to. */
     int port();
 
     /** Address or name, with the port. Identifies the target within its group. */

@@ -5,8 +5,8 @@ package io.weir.model;
 public enum Encapsulation {
     /** No tunnel: frames go to the target's MAC address, so targets must be on the same link as the balancer. */
     NONE,
-    /** Inside an outer IP header of the target's family. */
+    /** Packets are wrapped in an outer IP header of the target's address family. */
     IPIP,
-    /** Inside a UDP datagram: Generic UDP Encapsulation. */
+    /** Packets are wrapped in a UDP datagram (Generic UDP Encapsulation). */
     GUE
 }

@@ -36,8 +36,8 @@ public record Endpoint(IpAddress address, Optional<String> zone, int port) imple
     }
 
     /**
-     * Creates a target for a proxy with several ports: each connection keeps the port that its client connected to. The
-     * address is parsed as in {@link #of}.
+     * Creates a target for a proxy with several ports: each connection is forwarded to the port that its client
+     * connected to. The address is parsed as in {@link #of}.
      */
     public static Endpoint withoutPort(String address) {
         return parse(address, 0);
@@ -76,7 +76,7 @@ public record Endpoint(IpAddress address, Optional<String> zone, int port) imple
         return endpoint;
     }
 
-    /** Parses the format of {@link #toString}, also of a target without a port: {@code 10.0.0.1:any}. */
+    /** Like {@link #parse}, but also accepts a target without a port: {@code 10.0.0.1:any}. */
     public static Endpoint parseTarget(String text) {
         if (!text.endsWith(":" + ANY_PORT)) {
             return parse(text);
@@ -99,7 +99,7 @@ public record Endpoint(IpAddress address, Optional<String> zone, int port) imple
         return hasPort() ? Integer.toString(port) : ANY_PORT;
     }
 
-    /** Written by hand for speed, as in {@link IpAddress}. */
+    /** Faster than the record's generated method; see {@link IpAddress}. */
     @Override
     public boolean equals(Object other) {
         return this == other

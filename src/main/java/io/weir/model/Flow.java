@@ -30,7 +30,7 @@ public record Flow(
         Optional<Splice> splice,
         Optional<String> sniRoute) {
 
-    /** A connection that is not spliced. */
+    /** Creates a flow that did not pass through a listener with SNI routes. */
     public Flow(
             Peer client,
             Peer vip,
@@ -46,18 +46,19 @@ public record Flow(
     public enum State {
         /** An open connection, even if it is idle or one end has closed it. */
         ESTABLISHED,
-        /** Reset, or closed by both ends. Its record stays for late packets. */
+        /** The connection was reset, or closed by both ends. Its record is kept to forward late packets. */
         CLOSING
     }
 
     /**
-     * The address and port of one end of a connection. Port 0 is a real port here, which UDP allows for a sender.
+     * The address and port of one end of a connection. Port 0 has no special meaning here, because a UDP sender may use
+     * it.
      *
      * @param port 0 to 65535
      */
     public record Peer(IpAddress address, int port) {
 
-        // Written by hand for speed, as in IpAddress: listing flows calls these methods for every flow.
+        // Faster than the record's generated method, which matters because listing flows calls it for every flow.
         @Override
         public boolean equals(Object other) {
             return other instanceof Peer that && port == that.port && address.equals(that.address);
@@ -68,7 +69,7 @@ public record Flow(
             return 31 * address.hashCode() + port;
         }
 
-        /** The same format as that of endpoints: {@code 10.0.0.1:80}, {@code [2001:db8::1]:80}. */
+        /** Formats the address and port: {@code 10.0.0.1:80}, {@code [2001:db8::1]:80}. */
         @Override
         public String toString() {
             return address.beforePort() + ":" + port;
@@ -79,8 +80,9 @@ public record Flow(
     public record Totals(long packetsToTarget, long bytesToTarget, long packetsToClient, long bytesToClient) {}
 
     /**
-     * The TCP translation of a spliced connection, whose SYN the data path answered itself in order to read the TLS
-     * ClientHello. It is constant for a connection, so a different splice on the same ports means a new connection.
+     * The TCP translation of a spliced connection. To read the TLS ClientHello, the data path answers the SYN itself
+     * and connects to the target later. These values never change, so a different splice on the same ports means a new
+     * connection.
      *
      * @param offset the difference between the sequence numbers that the target sends and those that the client sees,
      *     modulo 2^32

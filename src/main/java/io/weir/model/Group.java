@@ -15,7 +15,7 @@ public record Group(List<Target> targets) {
 
     public static final int MAX_TARGETS = 1024;
 
-    /** Weights are relative, but in groups of up to this size they are often meant as percentages. */
+    /** The largest group whose weights may have been meant as percentages. Weights are always relative. */
     public static final int MAX_PERCENT_TARGETS = 8;
 
     public Group {
@@ -25,7 +25,7 @@ public record Group(List<Target> targets) {
         }
     }
 
-    /** Creates a group with options for some of its targets. They are a hidden field: see {@link AnnotatedList}. */
+    /** Creates a group with options for some targets. The options are a hidden field: see {@link AnnotatedList}. */
     public Group(List<Target> targets, Map<Destination, TargetOptions> options) {
         this(AnnotatedList.of(targets, withoutDefaults(options), Map.of()));
     }
@@ -36,7 +36,7 @@ public record Group(List<Target> targets) {
         return Map.copyOf(withoutDefaults);
     }
 
-    /** The options of the targets that have non-default ones. */
+    /** The options of each target. Targets with default options are omitted. */
     public Map<Destination, TargetOptions> options() {
         return AnnotatedList.note(targets, Map.of());
     }
@@ -64,7 +64,7 @@ public record Group(List<Target> targets) {
         return new Group(AnnotatedList.of(targets, own, Set.of()));
     }
 
-    /** Returns a copy with other targets. Targets that remain keep their options and their optional mark. */
+    /** Returns a copy with other targets. A target that remains keeps its options, and stays optional if it was. */
     public Group withTargets(List<Target> others) {
         Map<Destination, TargetOptions> kept = new HashMap<>(options());
         kept.keySet().retainAll(others.stream().map(Target::destination).collect(Collectors.toSet()));

@@ -13,7 +13,7 @@ import java.security.NoSuchAlgorithmException;
  */
 public record HashSeed(String text) {
 
-    /** The minimum length, which is half the length of the output of {@code openssl rand -hex 16}. */
+    /** The seed's minimum length. The output of {@code openssl rand -hex 16} is twice as long. */
     public static final int SHORTEST = 16;
 
     public HashSeed {
@@ -25,7 +25,7 @@ public record HashSeed(String text) {
 
     /** The 128-bit key of the data path's hash, as two words. */
     public record HashKey(long first, long second) {
-        /** No secret: anyone can compute which target is selected. */
+        /** The key used without a seed. Anyone can then compute which target is selected. */
         public static final HashKey NONE = new HashKey(0, 0);
     }
 
@@ -40,7 +40,7 @@ public record HashSeed(String text) {
         }
     }
 
-    /** Leaves out the secret, because records are logged. */
+    /** Omits the secret, because these records are written to the log. */
     @Override
     public String toString() {
         return "HashSeed[***]";

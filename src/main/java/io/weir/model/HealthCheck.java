@@ -47,7 +47,7 @@ public record HealthCheck(
         COMMAND
     }
 
-    // The ranges that a configuration may use.
+    // The limits for the values of a configured check.
     public static final long MIN_INTERVAL_MS = 1000;
     public static final long MAX_INTERVAL_MS = 300_000;
     public static final long MIN_TIMEOUT_MS = 100;
@@ -88,7 +88,7 @@ public record HealthCheck(
         return copy(AnnotatedList.of(expectedCodes, sendsHeader, Optional.empty()));
     }
 
-    /** Returns a copy with other expected HTTP statuses. The hidden fields are kept, unless the list carries its own. */
+    /** Returns a copy with other expected HTTP statuses. Hidden fields are kept, unless {@code codes} has its own. */
     public HealthCheck withCodes(List<Integer> codes) {
         return copy(codes instanceof AnnotatedList ? codes : AnnotatedList.withNotesOf(expectedCodes, codes));
     }
@@ -118,7 +118,7 @@ public record HealthCheck(
                 + proxyProtocol().map(sends -> "\nproxy-protocol " + sends).orElse("");
     }
 
-    /** The components and the options, which the generated methods of a record would leave out. */
+    /** The values that define this check. A record's generated methods would omit the options. */
     private List<Object> values() {
         return List.of(
                 type,

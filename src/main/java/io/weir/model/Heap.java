@@ -1,8 +1,8 @@
 package io.weir.model;
 
 /**
- * This process's maximum heap size, and the limits derived from it. The launcher sets it to half of the memory of the
- * host or cgroup, so a small host must refuse input that a large host accepts.
+ * This process's maximum heap size, and the limits derived from it. The launcher sets the heap to half of the memory of
+ * the host or cgroup, so a small host must refuse input that a large host accepts.
  */
 public final class Heap {
 
@@ -16,7 +16,7 @@ public final class Heap {
      */
     public static final int MAX_VALUES = (int) Math.min(1_000_000, LIMIT / 384);
 
-    /** The limit and how to raise it, for the end of a message. */
+    /** A suffix for error messages that states the heap limit and how to raise it. */
     public static final String ADVICE = "the heap is limited to " + (LIMIT >> 20)
             + " MiB: give the host or the service more memory, or set -Xmx in JAVA_TOOL_OPTIONS";
 

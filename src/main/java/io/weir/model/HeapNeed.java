@@ -17,14 +17,14 @@ public final class HeapNeed {
     private static final long TARGET = 900;
 
     /**
-     * Counters, metrics and state exist once per proxy and endpoint, even if several groups of the proxy contain the
-     * endpoint.
+     * The cost of a target's counters, metrics and state. It counts once per proxy, even if several of the proxy's
+     * groups contain the target.
      */
     private static final long PROXY_TARGET = 2_500;
 
     private static final long CHECKED_PROXY_TARGET = 6_500;
 
-    /** A reload serializes each target's own check in full, including inherited values. */
+    /** The cost of a target's own health check. A reload serializes it in full, including inherited values. */
     private static final long OWN_CHECK = 2_500;
 
     /** The fixed cost of one resolved address, however many targets use the host name. */
@@ -33,7 +33,7 @@ public final class HeapNeed {
     /** The part of {@link #NODE} that is reserved for resolved addresses. */
     private static final long NODE_ADDRESSES = 1 << 20;
 
-    /** Each prefix of :allow or :deny is in memory twice during a reload. */
+    /** The cost of one prefix in :allow or :deny. Each is in memory twice during a reload. */
     private static final long PREFIX = 160;
 
     private HeapNeed() {}
@@ -50,7 +50,7 @@ public final class HeapNeed {
         public static final AddressRoom UNLIMITED = new AddressRoom(Long.MAX_VALUE, Map.of());
 
         /**
-         * Computes the room for a configuration.
+         * Computes how much heap a configuration leaves for resolved addresses.
          *
          * @param limit the maximum heap size, in bytes
          */
@@ -66,7 +66,7 @@ public final class HeapNeed {
                     : new AddressRoom(NODE_ADDRESSES + Math.max(0, limit - HeapNeed.of(desired)), Map.copyOf(each));
         }
 
-        /** The bytes that a host name with this many addresses takes from the room. */
+        /** The bytes of this heap budget that a host name needs if it has this many addresses. */
         public long need(String host, int addresses) {
             return Math.max(0, addresses - 1) * each.getOrDefault(host, 0L);
         }
@@ -134,7 +134,7 @@ public final class HeapNeed {
         return bytes;
     }
 
-    /** Serializing copies the text several times, and each status code takes four characters. */
+    /** The cost of serializing a check. The text is copied several times, and a status code takes four characters. */
     private static long written(HealthCheck check) {
         return OWN_CHECK
                 + 10L * (check.path().length() + 4L * check.expectedCodes().size());

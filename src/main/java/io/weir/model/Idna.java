@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
 /**
  * Maps a domain name as browsers do before they encode it (UTS #46, nontransitional). {@link java.net.IDN} implements
  * the rules of 2003, which turn faß.de into the different domain fass.de. ICU implements the current rules, but would
- * double the size of our libraries.
+ * double the size of Weir's dependencies.
  */
 final class Idna {
 
@@ -42,7 +42,7 @@ final class Idna {
         };
     }
 
-    /** Unicode's case folding, which Java lacks. It is the lower case of the upper case, with two exceptions. */
+    /** Applies Unicode case folding, which Java lacks: upper case, then lower case, except for ı and Cherokee. */
     private static String folded(int character) {
         if (character == 'ı') {
             return "ı";

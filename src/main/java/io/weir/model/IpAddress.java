@@ -68,7 +68,7 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
         return ofBytes(address.getAddress());
     }
 
-    /** From 4 or 16 bytes in network order. */
+    /** Creates an address from 4 or 16 bytes in network order. */
     public static IpAddress ofBytes(byte[] bytes) {
         ByteBuffer buffer = ByteBuffer.wrap(bytes);
         return switch (bytes.length) {
@@ -78,7 +78,7 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
         };
     }
 
-    /** 4 or 16 bytes in network order. */
+    /** Returns the address as 4 or 16 bytes in network order. */
     public byte[] bytes() {
         return family == Family.V4
                 ? ByteBuffer.allocate(4).putInt((int) low).array()
@@ -89,17 +89,17 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
         return family == Family.V4 ? (low >>> 24) == 127 : high == 0 && low == 1;
     }
 
-    /** 0.0.0.0 or "::". */
+    /** Whether the address is 0.0.0.0 or "::". */
     public boolean isUnspecified() {
         return high == 0 && low == 0;
     }
 
-    /** 224.0.0.0/4 or ff00::/8. */
+    /** Whether the address is in 224.0.0.0/4 or ff00::/8. */
     public boolean isMulticast() {
         return family == Family.V4 ? (low >>> 28) == 0xe : (high >>> 56) == 0xff;
     }
 
-    /** fe80::/10. Such an address is only valid together with an interface. */
+    /** Whether the address is in fe80::/10. Such an address is only valid together with an interface. */
     public boolean isLinkLocal() {
         return family == Family.V6 && (high >>> 54) == 0x3fa;
     }
@@ -156,7 +156,10 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
         return ipv6Notation(groups);
     }
 
-    /** Whether the text has four decimal parts. {@link InetAddress#ofLiteral} would also accept octal numbers and fewer parts. */
+    /**
+     * Whether the text is four decimal numbers with dots. {@link InetAddress#ofLiteral} would also accept octal numbers
+     * and fewer than four.
+     */
     private static boolean isDottedQuad(String text) {
         return DOTTED_QUAD.matcher(text).matches();
     }

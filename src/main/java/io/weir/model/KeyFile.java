@@ -14,7 +14,7 @@ public final class KeyFile {
 
     private KeyFile() {}
 
-    /** The key, without what editors add around it: byte-order marks, blanks and line ends. */
+    /** Extracts the key, removing the byte-order marks, blanks and line ends that editors add. */
     public static String text(byte[] file) {
         try {
             return text(SavedText.decode(file));
@@ -23,14 +23,14 @@ public final class KeyFile {
         }
     }
 
-    /** Trims a key that does not come from a file in the same way. */
+    /** Removes byte-order marks and surrounding blanks from a key that is given as a string. */
     public static String text(String key) {
         return key.replace("\ufeff", "").replace('\u00a0', ' ').strip();
     }
 
     /**
-     * The file's name for error messages. Users often write the key itself in place of the file name, so the name is
-     * hidden unless the file or its directory exists, or the name has an extension.
+     * The file's name for error messages. Users often write the secret key in place of the file name, so the name is
+     * shown only if the file or its directory exists, or if the name has an extension.
      */
     public static String name(Path file) {
         Path folder = file.getParent();

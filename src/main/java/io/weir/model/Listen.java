@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 /**
  * Which connections a proxy accepts.
  *
- * @param interfaces the interfaces that the data path is hidden to; if empty, they are derived from the host's
+ * @param interfaces the interfaces that the data path is attached to; if empty, they are derived from the host's
  *     addresses
  * @param ports at least one port or range, sorted and without overlaps
  * @param address the VIP, or the first of {@link #addresses}. Empty means any destination address or, if {@link
@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 public record Listen(
         List<String> interfaces, List<PortRange> ports, Optional<IpAddress> address, Set<Protocol> protocols) {
 
-    /** The data path holds this many listeners on single ports, and the same number on port ranges. */
+    /** The data path's capacity for single-port listeners. It has the same capacity again for port ranges. */
     public static final int MAX_LISTENERS = 65_536;
 
     public Listen {
@@ -68,8 +68,8 @@ public record Listen(
     }
 
     /**
-     * Whether the listener matches exactly the addresses of this host. This is also the default without an address and
-     * without interfaces.
+     * Whether the listener matches only this host's own addresses. A listener without an address and without interfaces
+     * always does.
      */
     public boolean isLocal() {
         return address.isEmpty() && (hidden().isLocal() || interfaces.isEmpty());
@@ -135,7 +135,7 @@ public record Listen(
         return Objects.hash(interfaces, ports, address, protocols);
     }
 
-    /** The port, or the first of several. */
+    /** The listener's port, or its first port if it has several. */
     public int port() {
         return ports.getFirst().first();
     }
@@ -146,8 +146,8 @@ public record Listen(
     }
 
     /**
-     * The number of data path listeners that this expands to: protocols times port ranges times VIPs (or interfaces,
-     * without a VIP).
+     * The number of listener entries in the data path: protocols × port ranges × VIPs. Without a VIP, the interfaces
+     * count instead.
      */
     public long listeners() {
         return Math.max(1L, address.isPresent() ? addresses().size() : interfaces.size())
@@ -155,7 +155,7 @@ public record Listen(
                 * protocols.size();
     }
 
-    /** The ports as in {@code 80} or {@code 5060,10000-10100}. */
+    /** The ports as text, such as {@code 80} or {@code 5060,10000-10100}. */
     public String portsText() {
         return ports.stream().map(PortRange::toString).collect(Collectors.joining(","));
     }

@@ -23,10 +23,7 @@ public final class LogPause {
         this.nanos = nanos;
     }
 
-    /**
-     * Calls the writer unless the last message is too recent. Its argument is a suffix with the number of suppressed
-     * messages.
-     */
+    /** Calls the writer, unless rate-limited, with a suffix that counts the suppressed messages. */
     public synchronized void write(Consumer<String> writer) {
         long now = nanos.getAsLong();
         if (!isFirst && now - last < pause) {

@@ -13,7 +13,7 @@ import java.util.Locale;
  */
 public record Outage(Kind kind, String subject, String text, boolean unready) {
 
-    /** Each kind has an alert in the package's rules and a row in the manual. */
+    /** The kinds of problem. Each has a rule in the packaged Prometheus alerts and a row in the manual. */
     public enum Kind {
         VIP_MISSING(true, 3),
         FORWARDING_OFF(true, 2),
@@ -48,10 +48,7 @@ public record Outage(Kind kind, String subject, String text, boolean unready) {
             return stopsTraffic;
         }
 
-        /**
-         * How long the problem must last before it is reported, because it also occurs briefly during a start or a
-         * failover.
-         */
+        /** How long the problem must last to be reported. This hides brief problems at a start or failover. */
         public Duration patience() {
             return Duration.ofSeconds(delaySeconds);
         }

@@ -20,7 +20,7 @@ public final class PemFile {
     private static final Pattern KEY = Pattern.compile("-----BEGIN PRIVATE KEY-----([^-]++)-----END PRIVATE KEY-----");
     private static final Pattern ANY_KEY = Pattern.compile("-----BEGIN [A-Z0-9 ]{0,40}PRIVATE KEY-----");
 
-    /** Empty for a binary file. */
+    /** The file's text; empty for a binary file. */
     private final String text;
 
     private final byte[] bytes;
@@ -71,7 +71,7 @@ public final class PemFile {
         return block.find() ? Optional.of(Base64.getMimeDecoder().decode(block.group(1))) : Optional.empty();
     }
 
-    /** Whether it has a private key in any format. */
+    /** Whether the file has a private key in any format. */
     public boolean hasAnyKey() {
         return ANY_KEY.matcher(text).find();
     }

@@ -5,12 +5,12 @@ public final class Plural {
 
     private Plural() {}
 
-    /** For a noun whose plural ends in s. */
+    /** Formats a count with a noun that forms its plural with s. */
     public static String of(long number, String one) {
         return of(number, one, one + "s");
     }
 
-    /** The words can include a verb: {@code "flow was"}, {@code "flows were"}. */
+    /** Formats a count with its singular or plural, which can include a verb: {@code "flows were"}. */
     public static String of(long number, String one, String several) {
         return number + " " + (number == 1 ? one : several);
     }

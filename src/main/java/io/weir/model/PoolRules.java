@@ -10,7 +10,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Finds options of a proxy that contradict each other, the settings or another proxy, for files, the Java API and the admin API. */
+/**
+ * Finds proxy options that contradict each other, the settings or another proxy. The same rules apply to files, the
+ * Java API and the admin API.
+ */
 public final class PoolRules {
     private final Settings settings;
     private final Map<Integer, Proxy> groups = new HashMap<>();

@@ -7,7 +7,10 @@ import java.util.Optional;
 
 /** The prefixes of {@code :allow} or {@code :deny}. Lists can be very long, so they are compared by checksum. */
 public final class Prefixes {
-    /** The limit for all proxies together. The data path holds twice as many, because a list is replaced as a whole. */
+    /**
+     * The maximum number of prefixes of all proxies. The data path holds twice as many, because the old and the new
+     * list coexist during a change.
+     */
     public static final int MAX = 500_000;
 
     private final List<Cidr> all;
@@ -31,10 +34,7 @@ public final class Prefixes {
         return new Prefixes(all, Optional.of(file), checksum(all), true);
     }
 
-    /**
-     * Creates a reference to a file without its content, as sent to the admin API. The node uses the content that it
-     * read earlier.
-     */
+    /** Creates a list that only names its file, for the admin API. The node reuses the content it has read. */
     public static Prefixes unread(Path file, long checksum) {
         return new Prefixes(List.of(), Optional.of(file), checksum, false);
     }

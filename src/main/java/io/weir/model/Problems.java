@@ -2,7 +2,7 @@ package io.weir.model;
 
 import java.util.List;
 
-/** Chooses which of a configuration's errors is shown where there is room for only one line. */
+/** Chooses the configuration error to show when only one line can be printed. */
 public final class Problems {
 
     /** The start of the error message for an unknown key. */

@@ -15,7 +15,7 @@ public enum Protocol {
         return number;
     }
 
-    /** @throws IllegalArgumentException for any other number */
+    /** @throws IllegalArgumentException if the number is not that of TCP or UDP */
     public static Protocol ofNumber(int number) {
         return switch (number) {
             case 6 -> TCP;

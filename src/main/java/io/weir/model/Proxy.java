@@ -154,9 +154,7 @@ public record Proxy(
                 new DirectReturn(encapsulation, encapsulation == Encapsulation.GUE ? option(ProxyOption.GUE_PORT) : 0));
     }
 
-    /**
-     * Whether packets reach the targets through a tunnel. Client and target can then have different address families.
-     */
+    /** Whether packets reach the targets through a tunnel. If so, client and target may differ in IP version. */
     public boolean hasTunnel() {
         return directReturn().filter(DirectReturn::isTunnel).isPresent();
     }
@@ -235,7 +233,7 @@ public record Proxy(
                 .formatted(values().toArray());
     }
 
-    /** The components and the options, which the generated methods of a record would leave out. */
+    /** The values that define this proxy. A record's generated methods would omit the options. */
     private List<Object> values() {
         return Arrays.asList(
                 name,

@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * An option of a proxy, read with {@link Proxy#option} and set with {@link Proxy#with(ProxyOption, Object)}. A new option is a new
- * constant here. It changes no constructor and no record pattern of a program.
+ * An option of a proxy, read with {@link Proxy#option} and set with {@link Proxy#with(ProxyOption, Object)}. Adding an
+ * option only adds a constant here, so it breaks no constructor call or record pattern in users' programs.
  *
  * @param <T> the type of its value, which is immutable
  */
@@ -26,7 +26,10 @@ public final class ProxyOption<T> {
     /** What happens to a connection whose TLS ClientHello could not be read. */
     public static final ProxyOption<WhenNoName> WHEN_NO_NAME = new ProxyOption<>("whenNoName", WhenNoName.DEFAULT);
 
-    /** Whether programs on this host are served too: at the listener's addresses, and also at 127.0.0.1 and ::1 if it has no address. */
+    /**
+     * Whether programs on this host can connect too: to the listener's addresses or, if the listener has no address,
+     * also to 127.0.0.1 and ::1.
+     */
     public static final ProxyOption<Boolean> LOCAL_CLIENTS = new ProxyOption<>("localClients", false);
 
     /** How packets reach the targets. */
@@ -45,7 +48,7 @@ public final class ProxyOption<T> {
     public static final ProxyOption<Optional<List<IpAddress>>> SOURCE_ADDRESSES = new ProxyOption<>(
             "sourceAddresses", Optional.empty(), value -> value.ifPresent(ProxyOption::checkSourceAddresses));
 
-    /** The header that a target gets before the first byte of each TCP connection. */
+    /** The PROXY protocol header that a target receives before the first byte of each TCP connection. */
     public static final ProxyOption<Optional<ProxyProtocol>> PROXY_PROTOCOL =
             new ProxyOption<>("proxyProtocol", Optional.empty());
 
@@ -80,10 +83,10 @@ public final class ProxyOption<T> {
 
     public static final ProxyOption<UseBackups> USE_BACKUPS = new ProxyOption<>("useBackups", UseBackups.FIRST);
 
-    /** Whether a target that has recovered takes its traffic back from a backup. If not, it stays drained. */
+    /** Whether a recovered target takes its traffic back from a backup. If not, the recovered target stays drained. */
     public static final ProxyOption<Boolean> FAILBACK = new ProxyOption<>("failback", true);
 
-    /** The data path counts retries in four bits. */
+    /** The maximum for {@link #RETRIES}. The data path counts retries in four bits. */
     public static final int MAX_RETRIES = 15;
 
     /** How many other targets are tried if a SYN is refused or not answered. */
@@ -103,13 +106,13 @@ public final class ProxyOption<T> {
     /** The name of a program in {@link Settings#commands} that runs when a target's health changes. */
     public static final ProxyOption<Optional<String>> NOTIFY = new ProxyOption<>("notify", Optional.empty());
 
-    /** The data path compares 32-bit ticks: a week is far below their wrap-around of 49 days. */
+    /** The longest idle timeout, one week. It must stay far below 49 days, when the data path's 32-bit clock wraps. */
     public static final long MAX_TIMEOUT_SECONDS = 604_800;
 
-    /** The most source addresses of each family: {@code FAMILY_SOURCES} of {@code bpf/abi/service.h}. */
+    /** The maximum number of source addresses per family: {@code FAMILY_SOURCES} in {@code bpf/abi/service.h}. */
     public static final int SOURCES_OF_FAMILY = 16;
 
-    /** The data path checks this timeout every 50 ms. */
+    /** The shortest {@link #HELLO_TIMEOUT}. The data path checks the timeout only every 50 ms. */
     public static final long MIN_HELLO_TIMEOUT_MS = 100;
 
     public static final long MAX_HELLO_TIMEOUT_MS = 300_000;

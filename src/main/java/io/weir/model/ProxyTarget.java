@@ -7,7 +7,7 @@ package io.weir.model;
  */
 public record ProxyTarget(String proxy, Endpoint endpoint) implements Comparable<ProxyTarget> {
 
-    /** Written by hand for speed, as in {@link IpAddress}. */
+    /** Faster than the record's generated method; see {@link IpAddress}. */
     @Override
     public boolean equals(Object other) {
         return this == other

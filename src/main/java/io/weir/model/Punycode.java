@@ -7,7 +7,7 @@ final class Punycode {
 
     private static final String DIGITS = "abcdefghijklmnopqrstuvwxyz0123456789";
 
-    // The parameters of section 5.
+    // The parameters from RFC 3492, section 5.
     private static final int BASE = 36;
     private static final int T_MIN = 1;
     private static final int T_MAX = 26;
@@ -54,7 +54,7 @@ final class Punycode {
         return encoded.toString();
     }
 
-    /** Section 3.3: a digit below its threshold is the last one. */
+    /** Appends a variable-length integer (RFC 3492, section 3.3). A digit below its threshold ends the number. */
     private static void appendNumber(StringBuilder encoded, long number, int bias) {
         long rest = number;
         for (long place = BASE; ; place += BASE) {

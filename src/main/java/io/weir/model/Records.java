@@ -5,7 +5,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.RecordComponent;
 import java.util.Arrays;
 
-/** Copies large records, for which Java has no syntax yet. It uses reflection, so it is not for hot paths. */
+/** Copies a record with one component changed. Uses reflection, so avoid it on hot paths. */
 final class Records {
 
     private Records() {}

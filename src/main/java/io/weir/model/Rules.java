@@ -41,8 +41,8 @@ public final class Rules {
      * Reports each contradiction, proxy by proxy.
      *
      * @param settings the settings of the node
-     * @param before returns the last valid version of a proxy. Its unchanged parts are only checked against other
-     *     proxies
+     * @param before returns the last valid version of a proxy. Parts that are unchanged since then are checked only for
+     *     conflicts with other proxies
      */
     public static void check(
             List<Proxy> proxies,
@@ -69,7 +69,7 @@ public final class Rules {
             Proxy proxy = proxies.get(i);
             rules.name(i, proxy.name());
             if (!listenAsBefore) {
-                // A listener without address and interfaces may be on any interface that another listener names.
+                // A listener that names no interface may end up on any of them, so check it against all named ones.
                 rules.listeners(
                         i,
                         proxy.listen(),
@@ -213,7 +213,7 @@ public final class Rules {
         }
     }
 
-    /** @param clients the families that must be served */
+    /** @param clients the clients' address families, each of which needs a target */
     private void group(int proxy, GroupPlace place, Group group, List<Family> clients) {
         List<Target> targets = group.targets();
         if (targets.stream()
@@ -232,7 +232,7 @@ public final class Rules {
                 .forEach(family -> found.accept(new Contradiction.FamilyUnserved(proxy, place, family)));
     }
 
-    /** A host name may have addresses of any family, so only addresses are checked. */
+    /** Whether a target may serve this address family. A host name always may, because it can resolve to either. */
     private static boolean mayServe(Target target, Family clients) {
         return switch (target.destination()) {
             case Destination.Fixed fixed -> fixed.endpoint().address().family() == clients;
@@ -260,9 +260,7 @@ public final class Rules {
         }
     }
 
-    /**
-     * Finds targets whose health check has no port to connect to. Few listeners have several ports, so this is cheap.
-     */
+    /** Finds checked targets that have no port. Only listeners with several ports can have them, so this is cheap. */
     private static void checkHealthPorts(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
         for (int i = 0; i < proxies.size(); i++) {
             int number = i;

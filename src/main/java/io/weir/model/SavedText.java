@@ -56,8 +56,8 @@ public final class SavedText {
     }
 
     /**
-     * UTF-16 without a byte-order mark is recognised by its first character, which is ASCII in all our files: one of its two bytes
-     * is zero.
+     * Detects the encoding. All supported files start with an ASCII character, so a zero in the first two bytes means
+     * UTF-16 even without a byte-order mark.
      */
     private static Charset charset(byte[] bytes) {
         int[] start = new int[4];

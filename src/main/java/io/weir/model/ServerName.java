@@ -20,8 +20,8 @@ final class ServerName {
     private static final Pattern NUMBER = Pattern.compile("[0-9]+");
 
     /**
-     * Underscores are not valid in host names, but are allowed because clients send them. Dashes and curly quotes come
-     * from word processors.
+     * The characters that a server name must not contain, including the dashes and curly quotes of word processors.
+     * Underscores are not valid in host names, but are allowed because clients send them.
      */
     private static final Pattern FORBIDDEN = Pattern.compile(
             "[\\p{ASCII}\\p{C}\\p{Z}\\u2010-\\u201f\\u2212\\ufffc\\ufffd&&[^a-z0-9_\\-\\u200c\\u200d]]");
@@ -47,7 +47,7 @@ final class ServerName {
     }
 
     private String name() {
-        // Bounds the work. Decomposed letters can make a name longer than its encoding, but never four times as long.
+        // Refuse huge input before encoding it. A valid name with decomposed letters is under four times the limit.
         refuseIf(typed.length() > 4 * MAX_LENGTH, "is too long; write at most " + MAX_LENGTH + " characters");
         String mapped = (isAscii(typed) ? typed.toLowerCase(Locale.ROOT) : Idna.mapped(typed)).strip();
         String name = mapped.endsWith(".") ? mapped.substring(0, mapped.length() - 1) : mapped;

@@ -7,12 +7,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The settings of a node. Those of the control plane are in {@link ControlPlane}.
+ * The settings of a node. The control plane's settings are in {@link ControlPlane}.
  *
  * @param statsEnabled whether the data path reports connections and counts their traffic
  * @param timeouts the idle timeouts of flows
  * @param maxConnections the capacity of the flow table, in connections
- * @param xdpMode how the data path is hidden
+ * @param xdpMode how the data path is attached
  * @param replyInterfaces the interfaces where replies of targets arrive; empty to use the routing table
  * @param routeLocalnet whether {@code route_localnet} is set; empty to set it only if a target has a loopback address
  * @param pinPath the directory in bpffs for maps and links, which survive restarts
@@ -42,7 +42,7 @@ public record Settings(
         public static final Guards NONE = new Guards(false, Optional.empty());
     }
 
-    /** Without {@link Guards}. */
+    /** Creates settings with all {@link Guards} off. */
     public Settings(
             boolean statsEnabled,
             Timeouts timeouts,
@@ -218,7 +218,7 @@ public record Settings(
         return values().hashCode();
     }
 
-    /** The components and the hidden fields. The generated methods of a record would omit the latter. */
+    /** The values that define these settings. A record's generated methods would omit the hidden fields. */
     private List<Object> values() {
         return List.of(
                 statsEnabled,

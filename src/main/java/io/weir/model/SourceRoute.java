@@ -15,7 +15,7 @@ public record SourceRoute(Source source, Group group, boolean sessionPersistence
 
         record Prefix(Cidr cidr) implements Source {
 
-            /** Written by hand for speed, as in {@link IpAddress}. */
+            /** Faster than the record's generated method; see {@link IpAddress}. */
             @Override
             public boolean equals(Object other) {
                 return this == other || other instanceof Prefix prefix && cidr.equals(prefix.cidr);

@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 /** Suggests the most similar known word. */
 public final class Spelling {
 
-    /** Longer than any real key. Bounds the cost of comparing very long input. */
+    /** How many characters of a word are compared. This exceeds every real key, and bounds the cost of long input. */
     private static final int MAX_COMPARED = 64;
 
     private static final Map<String, String> SYNONYMS = Map.ofEntries(
@@ -30,8 +30,8 @@ public final class Spelling {
     private Spelling() {}
 
     /**
-     * Returns the most similar candidate. Candidates that contain the word as a hyphenated part, or have the same parts
-     * in another order, come first. Then the edit distance decides, and then the order of the candidates.
+     * Returns the most similar candidate. A candidate is preferred if the word is one of its hyphen-separated parts, or
+     * if both have the same parts in any order. Ties are broken by edit distance, then by position.
      */
     public static String nearest(String word, Collection<String> candidates) {
         String compared = word.substring(0, Math.min(word.length(), MAX_COMPARED));

@@ -26,7 +26,7 @@ public record StoredPersistence(Duration timeout, int prefixV4, int prefixV6, Op
         }
     }
 
-    /** The number of a proxy's group in the table, which is the same on all nodes. */
+    /** The ID of the proxy's persistence group in the table. It is the same on all nodes. */
     public int groupNumber(String proxy) {
         CRC32 checksum = new CRC32();
         checksum.update(group.orElse(proxy).getBytes(StandardCharsets.UTF_8));

@@ -11,8 +11,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
- * A subscriber's queue of a {@link Feed}. If it is full, new events are dropped and counted, so a slow reader never blocks the
- * feed or other subscribers.
+ * The queue of one subscriber to a {@link Feed}. If it is full, new events are dropped and counted, so a slow reader
+ * never blocks the feed or other subscribers.
  */
 public final class Subscription<E> implements AutoCloseable {
 

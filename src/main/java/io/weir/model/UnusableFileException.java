@@ -1,9 +1,6 @@
 package io.weir.model;
 
-/**
- * A file that the configuration refers to is readable, but its content is unusable. The message has the path and the
- * reason.
- */
+/** Thrown if a file named in the configuration has invalid content. The message has the path and the reason. */
 public final class UnusableFileException extends IllegalStateException {
 
     private static final long serialVersionUID = 1L;

@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Normalizes the origin of a web page (RFC 6454), which users write in more spellings than browsers send. */
+/** Normalizes a web origin (RFC 6454), so that the configured spelling matches the one that browsers send. */
 public final class WebOrigin {
 
     private static final Pattern ORIGIN = Pattern.compile(

@@ -7,6 +7,6 @@ public enum WhenNoTarget {
      * anyway.
      */
     DROP,
-    /** The client is refused at once (TCP reset, ICMP port unreachable), even if all targets are merely unhealthy. */
+    /** The client is refused at once (TCP reset, ICMP port unreachable). Unhealthy targets are never tried. */
     REJECT
 }

@@ -19,8 +19,8 @@ import java.util.concurrent.TimeUnit;
 import jdk.net.ExtendedSocketOptions;
 
 /**
- * The connection of one health check. A single deadline covers the whole check and closes the socket, which ends every
- * blocking call. With per-read timeouts, a server that trickles bytes could delay the check forever.
+ * The connection of one health check. One deadline covers the whole check. When it expires, the socket is closed, which
+ * ends any blocking call. With per-read timeouts, a server that trickles bytes could delay the check forever.
  */
 final class CheckConnection implements AutoCloseable {
 
@@ -91,9 +91,9 @@ final class CheckConnection implements AutoCloseable {
     }
 
     /**
-     * Waits for the target's SYN-ACK, and resets the connection on close. The kernel delays the last ACK of the
-     * handshake by 200 ms, so the target's application never accepts the connection. MySQL and MariaDB would count an
-     * accepted one as a failed login.
+     * Waits for the target's SYN-ACK without completing the handshake: the kernel delays the last ACK by 200 ms, and
+     * closing the socket sends a reset first. Otherwise MySQL and MariaDB would accept the connection and count it as a
+     * failed login.
      */
     void halfOpen(Probe probe) throws IOException {
         socket.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);
@@ -143,7 +143,7 @@ final class CheckConnection implements AutoCloseable {
         return new CheckResult.Passed(elapsed(), message);
     }
 
-    /** The result for a database that has reported its role. */
+    /** Passes if the role that the database reported is the wanted one. */
     CheckResult hasRole(boolean isPrimary, CheckOptions.Role wanted) {
         String message = isPrimary ? "it is the primary" : "it is a replica";
         return isPrimary == (wanted == CheckOptions.Role.PRIMARY)

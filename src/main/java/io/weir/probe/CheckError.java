@@ -6,9 +6,9 @@ import java.util.Locale;
 public enum CheckError {
     /** The host rejected the connection: nothing listens on the port. */
     CONNECTION_REFUSED,
-    /** The connection was established, and reset by a RST before the answer. */
+    /** The connection was established, but reset before the response. */
     CONNECTION_RESET,
-    /** The connection was established, and closed regularly before the answer. */
+    /** The connection was established, but closed normally before the response. */
     CONNECTION_CLOSED,
     /** No complete answer within the timeout of the check. */
     TIMEOUT,

@@ -9,11 +9,11 @@ import io.weir.model.ProxyProtocol;
 import java.util.Optional;
 
 /**
- * What a check must do to reach its target as a proxy's clients do.
+ * What a check must do to reach its target in the same way as a proxy's clients.
  *
- * @param header what the connection begins with
- * @param detour in direct server return
- * @param proxy its name, for a command
+ * @param header the PROXY protocol header to send first, if any
+ * @param detour how to reach the VIP on the target; present only in direct server return
+ * @param proxy the proxy's name, which is passed to command checks
  */
 record ClientPath(Optional<ProxyProtocol> header, Optional<Detour> detour, String proxy) {
 
@@ -21,7 +21,7 @@ record ClientPath(Optional<ProxyProtocol> header, Optional<Detour> detour, Strin
 
     record Detour(Listen listen, DirectReturn directReturn) {
 
-        /** What is wrong with a target that answers at its own address, but not by this way. */
+        /** The error message for a target that answers at its own address, but not at the VIP. */
         String lack() {
             return "it answers at its own address, but not at the VIP "
                     + listen.address().orElseThrow() + ": it lacks that address"

@@ -12,11 +12,11 @@ import java.io.IOException;
  */
 public interface DsrCheckRouter {
 
-    /** For checks without a data path, which connect to the target's own address. */
+    /** A router that does nothing, for use without a data path. Checks then connect to the target's own address. */
     DsrCheckRouter NONE = (_, _, _, _) -> {};
 
     /**
-     * Applies to the next connection from the given local port to the target.
+     * Redirects the next connection from the given local port to the VIP on the target.
      *
      * @throws IOException if this host cannot check that VIP
      */

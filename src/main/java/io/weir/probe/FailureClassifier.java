@@ -47,8 +47,8 @@ final class FailureClassifier {
     }
 
     /**
-     * Turns a failure into NETWORK_UNREACHABLE if this host has no route to the destination. The socket error is not enough:
-     * a link without carrier gives the same timeout as a dead target.
+     * Turns a failure into NETWORK_UNREACHABLE if this host has no route to the destination. The socket error alone
+     * cannot show this, because a link without carrier gives the same timeout as a dead target.
      */
     static CheckResult blame(CheckResult.Failed failed, InetSocketAddress destination) {
         if (failed.error() == CheckError.CONNECTION_REFUSED) {
@@ -98,7 +98,7 @@ final class FailureClassifier {
         };
     }
 
-    /** The JDK's TLS engine wraps the exceptions of the socket and of the certificate check. */
+    /** Classifies a TLS failure by its causes, because the JDK wraps socket and certificate errors in SSLException. */
     private static CheckError tlsError(SSLException failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof CertificateException) {

@@ -67,7 +67,7 @@ public final class HealthChecks implements AutoCloseable {
         try (CheckConnection connection = begin(probe)) {
             running.add(connection);
             try {
-                if (deadlines.isShutdown()) { // close() has cancelled the deadlines, and may have missed this check
+                if (deadlines.isShutdown()) { // close() has already run, so no deadline would end this check
                     connection.abandon();
                 }
                 return Check.of(probe.check().type(), commands, reaper).run(probe, connection);

@@ -27,15 +27,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks targets periodically, and reports when one becomes healthy or unhealthy. A failed target is reported after at
- * most {@code interval × unhealthy-threshold + timeout}. If the timeout exceeds the interval, round it up to a multiple
- * of the interval and use that as the interval. One thread starts the checks, and each check runs on its own virtual
- * thread. Checks of the same target never overlap.
+ * most {@code interval × unhealthy-threshold + timeout}. If the timeout exceeds the interval, the interval in this
+ * formula is the timeout rounded up to whole intervals. One thread starts the checks, and each check runs on its own
+ * virtual thread. Checks of the same target never overlap.
  */
 public final class HealthProber implements AutoCloseable {
 
-    /**
-     * Receives the results. Calls come from one thread at a time, and in order for each target. They must not block.
-     */
+    /** Receives the results from one thread at a time, in order for each target. Calls must not block. */
     public interface Sink {
 
         /**
@@ -58,7 +56,7 @@ public final class HealthProber implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HealthProber.class);
     private static final long WARNING_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
-    /** Each running check needs a descriptor and a thread stack. Checks beyond this limit wait in a queue. */
+    /** The limit on concurrent checks, which each need a descriptor and a stack. Further checks are queued. */
     static final int MAX_RUNNING = Math.clamp(Heap.LIMIT / (64 << 10), 1, 4096);
 
     private final Sink sink;
@@ -115,7 +113,7 @@ public final class HealthProber implements AutoCloseable {
             if (!other.equals(probe)) {
                 track = track.under(other.check());
             }
-            probe = other; // also if it is equal, because a probe keeps its version of the proxy in memory
+            probe = other; // even if equal, because the old probe would keep its old proxy in memory
         }
     }
 
@@ -182,9 +180,7 @@ public final class HealthProber implements AutoCloseable {
         });
     }
 
-    /**
-     * Resets these targets to UNKNOWN and checks them at once. The next result sets the status, as a first result does.
-     */
+    /** Resets these targets to UNKNOWN and checks them at once. The next result alone sets the status. */
     public void checkAnew(Set<ProxyTarget> targets) {
         runner.locked(() -> targets.forEach(target -> Optional.ofNullable(watched.get(target))
                 .ifPresent(entry -> {

@@ -23,20 +23,20 @@ import java.util.stream.Stream;
  */
 final class HostsFile {
 
-    /** A file that has just changed can change again without a new timestamp or size, so it is not cached yet. */
+    /** A file younger than this is not cached, because it can change again without a new timestamp or size. */
     private static final Duration UNSETTLED = Duration.ofSeconds(2);
 
     private final Path file;
     private Optional<Version> read = Optional.empty();
 
-    /** Caches only the names that were looked up, because ad-blocking hosts files have hundreds of thousands. */
+    /** The cached lookups. Other names are not kept, because an ad-blocking hosts file has hundreds of thousands. */
     private final Map<String, List<IpAddress>> names = new HashMap<>();
 
     HostsFile(Path file) {
         this.file = file;
     }
 
-    /** Identifies one content of the file. A replaced file has a different file key. */
+    /** Identifies one version of the file. {@code key} is the file key, which changes if the file is replaced. */
     record Version(Instant modified, long bytes, String key) {}
 
     /** The addresses of a name; empty if the file does not have it. */
@@ -73,7 +73,7 @@ final class HostsFile {
         }
     }
 
-    /** The address of a line that has the name. */
+    /** Returns the line's address if the line lists the name. */
     private static Optional<IpAddress> address(String line, String name) {
         String[] words = line.split("#", 2)[0].strip().split("\\s+");
         if (Stream.of(words).skip(1).noneMatch(word -> key(word).equals(name))) {

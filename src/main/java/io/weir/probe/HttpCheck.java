@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * {@code :type :http} and {@code :https}. Sends one request on a new connection and does not follow redirects. It
- * briefly reads the body, because closing while the server is still sending would cause a reset.
+ * {@code :type :http} and {@code :https}. Sends one request on a new connection and does not follow redirects. It reads
+ * the body for a short time, because closing while the server is still sending would cause a reset.
  */
 record HttpCheck() implements Check {
 

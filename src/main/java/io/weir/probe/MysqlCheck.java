@@ -10,8 +10,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * {@code :type :mysql}, for MySQL and MariaDB. The check always attempts a login, because the server blocks a host
- * whose connections abort earlier (max_connect_errors). Without a {@code :user}, "access denied" passes.
+ * {@code :type :mysql}, for MySQL and MariaDB. The check always attempts a login, because the server blocks a host that
+ * often disconnects before logging in (max_connect_errors). Without a {@code :user}, "access denied" counts as a pass.
  */
 record MysqlCheck() implements Check {
     static final String DEFAULT_USER = "weir";
@@ -22,22 +22,26 @@ record MysqlCheck() implements Check {
     private static final String QUIT = "\1";
     private static final String QUERY = "\3";
 
-    /** HandshakeResponse41 up to the user: the capabilities for version 4.1 and plugins, the largest packet, and UTF-8. */
+    /** HandshakeResponse41 up to the user name: capabilities (4.1, plugins), maximum packet size, and UTF-8. */
     private static final String LOGIN =
             SendExpect.littleEndian(0x88201, 4) + SendExpect.littleEndian(1 << 24, 4) + (char) 33 + "\0".repeat(23);
 
-    /** The request for MariaDB's ed25519 method. The server counts a reply as a broken handshake unless it is as long as a signature. */
+    /**
+     * MariaDB's request for ed25519 authentication. A reply without the length of a signature counts as a broken
+     * handshake.
+     */
     private static final String ED25519 = (char) 0xfe + "client_ed25519\0";
 
     private static final int SIGNATURE_BYTES = 64;
 
-    /** The highest packet number of a login. An account can have several authentication methods, each with several rounds. */
+    /** The highest packet number allowed in a login, which can take several rounds for each of several methods. */
     private static final int LAST_LOGIN_PACKET = 15;
 
     /**
-     * Errors about the account, not the server. A server treats an unknown user like an account with a random method, so any of them can
-     * come: access denied (1045, 1698), a method that is unsupported or not loaded (1251, 1275, 1524), an expired password (1820, 1862),
-     * TLS required (3159), and a locked account (3118, 3955, 4150, 4151).
+     * Error codes that concern the account, not the server's health. Any of them can occur for an unknown user, because
+     * the server picks a random authentication method: access denied (1045, 1698), a method that is unsupported or not
+     * loaded (1251, 1275, 1524), an expired password (1820, 1862), TLS required (3159), and a locked account (3118,
+     * 3955, 4150, 4151).
      */
     private static final List<String> DENIED = Stream.of(
                     1045, 1698, 1251, 1275, 1524, 1820, 1862, 3159, 3118, 3955, 4150, 4151)

@@ -9,7 +9,7 @@ import java.util.Optional;
  * The state of a host name.
  *
  * @param addresses the addresses in use, sorted: those of the last successful lookup (possibly by an earlier process),
- *     plus those that were missing only from that lookup
+ *     plus those that have been missing only once
  * @param lastSuccess the time of this process's last successful lookup
  * @param consecutiveFailures failed lookups since the last success
  * @param lastError why the last lookup failed; empty if it succeeded

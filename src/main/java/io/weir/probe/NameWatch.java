@@ -57,7 +57,7 @@ public final class NameWatch implements AutoCloseable {
     private boolean unsaved;
     private AddressRoom room = AddressRoom.UNLIMITED;
 
-    /** The bytes of {@link #room} that the addresses of all names use. */
+    /** How many bytes of the heap budget {@link #room} the addresses of all names use. */
     private long need;
 
     /** @param file the cache file for the last addresses, if there is one */
@@ -111,7 +111,7 @@ public final class NameWatch implements AutoCloseable {
         });
     }
 
-    /** Former addresses have no checks or metrics, so they need less than a quarter of the memory. */
+    /** The heap for a name's addresses. A former address costs a quarter, as it has no checks or metrics. */
     private long need(NameStatus name) {
         return room.need(name.host(), name.addresses().size() + name.former().size() / 4);
     }

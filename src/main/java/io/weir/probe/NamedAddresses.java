@@ -11,8 +11,8 @@ import java.util.TreeMap;
 
 /**
  * The recent addresses of a name in one address family. Some DNS servers return only a subset in each answer. So an
- * address stays in use until it is missing from two consecutive answers, and is remembered after that. An answer that
- * contains no address in use replaces all of them at once.
+ * address stays in use until it is missing from two consecutive answers, and is remembered after that. If an answer has
+ * none of the addresses in use, it replaces all of them at once.
  *
  * @param missed for each address, the number of consecutive answers that lacked it
  * @param used the addresses in use, sorted

@@ -17,7 +17,7 @@ record PingCheck() implements Check {
         InetAddress address = CheckConnection.address(probe.target()).getAddress();
         FutureTask<Boolean> ping = new FutureTask<>(
                 () -> address.isReachable((int) probe.check().timeout().toMillis()));
-        // The native call would block the carrier of a virtual thread.
+        // Use a platform thread, because the native call would block a virtual thread's carrier thread.
         Thread.ofPlatform().name("weir-ping").daemon().start(ping);
         try {
             return ping.get()

@@ -60,7 +60,10 @@ record PostgresCheck() implements Check {
         return result;
     }
 
-    /** Returns the type and body of the next message of one of these types. Others are skipped, such as warnings, which look like errors. */
+    /**
+     * Returns the type and body of the next message of one of these types. Other messages are skipped, including
+     * warnings, which have the format of errors.
+     */
     private static String receive(SendExpect dialogue, String types) throws IOException {
         while (true) {
             MatchResult header = dialogue.expect(HEADER);

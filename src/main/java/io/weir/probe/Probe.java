@@ -19,8 +19,8 @@ import java.util.regex.Pattern;
  * A health check of one address.
  *
  * @param target the address that the data path sends to
- * @param name of a target that is configured by name: virtual hosts that share an address need it
- * @param check its settings, with all defaults filled in
+ * @param name the target's host name, if configured; it selects among virtual hosts on one address
+ * @param check the check's settings, with all defaults filled in
  */
 public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
 
@@ -44,15 +44,15 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
     }
 
     /**
-     * Returns this check as the proxy's clients would connect: with its PROXY header, and to its VIP in direct server return. A
-     * check of a port that the proxy does not use belongs to another service, and connects directly.
+     * Returns a check that connects as the proxy's clients do: with its PROXY header, and to its VIP in direct server
+     * return. A check of a port that the proxy does not use connects directly, because it tests another service.
      */
     public Probe behind(Proxy proxy) {
         List<Integer> codes = AnnotatedList.of(check.expectedCodes(), List.of(proxy), List.of());
         return new Probe(target, name, check.withCodes(codes));
     }
 
-    /** Derived from the argument of {@link #behind}, which is a hidden field: see {@link AnnotatedList}. */
+    /** How the check reaches its target. Derived from the proxy that {@link #behind} stored as a hidden field. */
     ClientPath way() {
         List<Proxy> behind = AnnotatedList.note(check.expectedCodes(), List.of());
         Optional<Proxy> proxy = behind.stream().findFirst();

@@ -15,14 +15,14 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
- * Kills the processes that check programs leave behind. Each program runs in its own session, which its children stay
- * in even if they create a process group, as timeout(1) does. Daemons leave the session, and are found by an inherited
- * environment variable. Daemons are killed only if the program did not exit by itself, because sendmail and ssh start
- * them on purpose.
+ * Kills the processes that check programs leave behind. Each program runs in its own session, and its children stay in
+ * that session even if they create a process group, as timeout(1) does. Daemons leave the session, so they are found by
+ * an inherited environment variable. They are spared if the program exited by itself, because sendmail and ssh start
+ * daemons on purpose.
  */
 public final class ProcessReaper implements AutoCloseable {
 
-    /** Linux cannot signal a session, so all of /proc is read. One scan serves all programs that have ended within this time. */
+    /** Linux cannot signal a session, so /proc is scanned. Programs that end within this time share one scan. */
     private static final Duration BATCH_TIME = Duration.ofMillis(200);
 
     /** The position of the session ID in /proc/PID/stat, counted from the first field after the name. */
@@ -119,7 +119,7 @@ public final class ProcessReaper implements AutoCloseable {
                 && Stream.of(read(pid, "environ").split("\0", -1)).anyMatch(markers::contains);
     }
 
-    /** Empty if the process is gone or belongs to another user. */
+    /** Reads a file in /proc/PID. Empty if the process is gone or belongs to another user. */
     private static String read(long pid, String file) {
         try {
             return Files.readString(Path.of("/proc/" + pid, file), StandardCharsets.ISO_8859_1);

@@ -72,7 +72,7 @@ public final class Program {
         try {
             process.getOutputStream().close();
             CompletableFuture<String> output = new CompletableFuture<>();
-            // A read from a pipe blocks the carrier of a virtual thread.
+            // Use a platform thread, because reading a pipe would block a virtual thread's carrier thread.
             Thread.ofPlatform().name("weir-command").daemon().start(() -> read(process.getInputStream(), output));
             hasEnded = process.waitFor(timeout);
             return new Outcome(

@@ -13,7 +13,10 @@ import java.util.regex.Pattern;
  * {@code :type :redis}: PING, and then ROLE. A server that requires a password passes, unless its role must be checked.
  */
 record RedisCheck() implements Check {
-    /** The first word of a line, or of the first element of an array. Backtracking would take quadratic time for an unfinished line. */
+    /**
+     * Matches the first word of a line or array. The quantifiers are possessive, because backtracking in an unfinished
+     * line would take quadratic time.
+     */
     private static final Pattern ANSWER =
             Pattern.compile("^(?:\\*[0-9]+\\r\\n\\$[0-9]+\\r\\n)?([-+a-z]\\S*+)[^\\r\\n]*+\\r\\n");
 

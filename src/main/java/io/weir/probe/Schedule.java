@@ -20,10 +20,10 @@ import java.util.random.RandomGenerator;
  */
 final class Schedule<K> {
 
-    /** The time between two first runs: at most 2,000 start each second. */
+    /** The minimum time between the first runs of two tasks, so that at most 2,000 start per second. */
     private static final Duration MIN_SPACING = Duration.ofNanos(500_000);
 
-    /** The multiples of the golden ratio, modulo 1, are spread evenly for any number of tasks. */
+    /** Used for phases, because its multiples modulo 1 are spread evenly for any number of tasks. */
     private static final double GOLDEN_RATIO = 0.618_033_988_749_894_9;
 
     private final Map<K, Entry<K>> entries = new HashMap<>();
@@ -103,7 +103,7 @@ final class Schedule<K> {
         return due;
     }
 
-    /** Advances a task to its next run time that is still in the future with the largest jitter. */
+    /** Advances a task to its next run time that lies in the future even if jitter moves it forward. */
     private void advance(Entry<K> entry, long now) {
         double most = jitter * entry.interval;
         long missed = Math.max(0, Math.floorDiv(now + (long) most - entry.regular, entry.interval) + 1);
@@ -112,7 +112,7 @@ final class Schedule<K> {
     }
 
     /**
-     * Marks a task as running, out of schedule.
+     * Marks a task as running before it is due.
      *
      * @return false if it is already running, or is not in the schedule
      */

@@ -10,8 +10,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Runs a schedule on a thread that starts each task when it is due. The owner also guards its own state with this
- * class's lock. Tests skip {@link #start}, and call {@link #runOnce} after advancing the clock.
+ * Runs a schedule on a thread that starts each task when it is due. The object that uses the runner also guards its own
+ * state with the runner's lock. Tests skip {@link #start}, and call {@link #runOnce} after advancing the clock.
  */
 final class ScheduleRunner<K> implements AutoCloseable {
 

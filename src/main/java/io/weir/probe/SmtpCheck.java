@@ -16,8 +16,7 @@ record SmtpCheck() implements Check {
         require("250", dialogue.send("EHLO " + probe.check().host().orElse("localhost") + "\r\n"));
         CheckResult result = connection.passed("SMTP 250");
         try {
-            dialogue.send("QUIT\r\n")
-                    .expect(LAST_LINE); // servers log clients that disconnect without waiting for the reply
+            dialogue.send("QUIT\r\n").expect(LAST_LINE); // wait for the reply, or the server logs the early disconnect
         } catch (IOException closed) {
             // the check has already passed
         }

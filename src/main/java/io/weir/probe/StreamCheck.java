@@ -23,7 +23,10 @@ record StreamCheck() implements Check {
                 steps.stream().anyMatch(step -> step.expect().isPresent()) ? "answered as expected" : "connected");
     }
 
-    /** Sending a PROXY header completes the TCP handshake. MySQL would then block this host, unless the check also finishes a login. */
+    /**
+     * Checks only that the target accepts connections. Sending a PROXY header completes the TCP handshake, so the check
+     * then also attempts a MySQL login; otherwise a MySQL server would block this host.
+     */
     private static CheckResult connectOnly(Probe probe, CheckConnection connection) throws IOException {
         if (probe.way().header().isEmpty()) {
             connection.halfOpen(probe);

@@ -32,13 +32,13 @@ final class AccessLogWriter implements AutoCloseable {
     private static final int MEGABYTE = 1 << 20;
     private static final int BATCH_LINES = 256;
 
-    /** A buffered line takes up to 400 bytes, and the buffer may use a sixteenth of the heap. */
+    /** The maximum number of buffered lines. Each takes up to 400 bytes, and together they may use 1/16 of the heap. */
     static final int MAX_WAITING = (int) Math.min(Integer.MAX_VALUE, Heap.LIMIT / 16 / 400);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
-    /** Losses come in bursts. They are reported for this long, so that a scrape between two bursts sees them. */
+    /** How long a loss stays reported, so that a scrape between two bursts of losses still sees it. */
     private static final Duration LOSS_REPORTED = Duration.ofMinutes(1);
 
     private final Subscription<Sourced<Closed>> subscription;
@@ -116,7 +116,10 @@ final class AccessLogWriter implements AutoCloseable {
         return new AccessLogLoss(counts().lost(), failure.or(() -> overflow).map(why -> file.path() + ": " + why));
     }
 
-    /** Timestamps new losses. Readers call this as well as the writer, because a hanging disk blocks the writer. */
+    /**
+     * Whether lines were lost recently. Status readers also record new losses here, because a hanging disk can block
+     * the writer.
+     */
     private synchronized boolean lostRecently(long nowNanos) {
         long lost = subscription.lost();
         if (lost != lostBefore) {
@@ -230,12 +233,12 @@ final class AccessLogWriter implements AutoCloseable {
     public void close() {
         subscription.close();
         failedOnes.close();
-        stop.countDown(); // no interrupt: it would close the file in the middle of a line
+        stop.countDown(); // do not interrupt the thread: that would close the file in the middle of a line
         try {
             thread.join();
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
-            return; // the thread may still write
+            return; // skip the final write, because the thread may still be writing
         }
         finish();
         file.close();

@@ -22,13 +22,13 @@ public final class Connections {
             connections = AnnotatedList.copyOf(connections);
         }
 
-        /** @param sources one for each connection */
+        /** @param sources the translated source of each connection, in the same order */
         public static Page of(
                 List<Entry> connections, List<Optional<TranslatedSource>> sources, Optional<Cursor> next) {
             return new Page(AnnotatedList.of(connections, List.copyOf(sources), List.of()), next);
         }
 
-        /** What the target of the connection with this index sees in place of the client; empty if it sees the client. */
+        /** The source that the target sees for the connection at this index; empty if it sees the client's address. */
         public Optional<TranslatedSource> source(int index) {
             List<Optional<TranslatedSource>> sources = AnnotatedList.note(connections, List.of());
             return sources.isEmpty() ? Optional.empty() : sources.get(index);

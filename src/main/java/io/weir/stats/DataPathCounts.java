@@ -30,7 +30,7 @@ public interface DataPathCounts {
         }
     }
 
-    /** The number of a proxy and the index of one of its targets. */
+    /** A proxy's ID and the index of one of its targets. */
     record Place(int proxy, int target) {}
 
     /**
@@ -69,7 +69,7 @@ public interface DataPathCounts {
     /** The number of events that were lost because the buffer was full. */
     long eventsLost();
 
-    /** The outcomes of TLS hellos, by proxy number. Proxies that never saw a hello are absent. */
+    /** The outcomes of TLS hellos, by proxy ID. Proxies that never saw a hello are absent. */
     default Map<Integer, Map<HelloOutcome, Long>> hellos() {
         return Map.of();
     }

@@ -17,7 +17,7 @@ import java.util.Map;
 /** Keeps the latest failed connections, and passes them to the access log. */
 public final class FailureLog implements AutoCloseable {
 
-    /** The limit applies to each kind, so that a flood of one kind does not evict the others. */
+    /** The number of failures kept per kind, so that a flood of one kind does not evict the others. */
     static final int KEPT = 1000;
 
     sealed interface Entry {}

@@ -20,7 +20,7 @@ public sealed interface FlowEvent {
      *
      * @param proxy empty if the proxy was removed before the event was read
      * @param target empty if the target was removed before the event was read
-     * @param splice present if it came through a listener with SNI routes, which read its hello
+     * @param splice present if a listener with SNI routes read the connection's TLS ClientHello
      */
     record Connection(
             Protocol protocol,
@@ -36,9 +36,7 @@ public sealed interface FlowEvent {
             this(protocol, client, vip, proxy, target, Optional.empty());
         }
 
-        /**
-         * The connection's destination: the target's address, with the VIP's port if the target has no port of its own.
-         */
+        /** The target's address and port. If the target has no port of its own, the VIP's port is used. */
         public Optional<Endpoint> place() {
             return target.map(known -> known.orPort(vip.port()));
         }
@@ -48,7 +46,7 @@ public sealed interface FlowEvent {
      * The connection was established: TCP after its handshake, UDP after the second datagram.
      *
      * @param handshake the time from the client's SYN to the target's reply, with microsecond precision; empty for UDP,
-     *     for a retransmitted SYN, and for a connection that was picked up midstream
+     *     for a retransmitted SYN, and for a connection that was adopted mid-stream
      * @param promoted whether the connection was taken over from a peer
      * @param age the time since it was established, on any node
      */
@@ -77,7 +75,7 @@ public sealed interface FlowEvent {
         FIN,
         /** TCP: RST from either side. */
         RESET,
-        /** No packet for the length of the timeout. The only regular end of UDP. */
+        /** No packet arrived within the idle timeout. UDP flows normally end this way. */
         TIMEOUT,
         /** An operator deleted the connection. */
         DELETED

@@ -46,10 +46,7 @@ public final class FlowStatistics implements AutoCloseable {
         this.stream = new FlowStream(source, names, observers, FlowStream.SHORT_PAUSE_NANOS);
     }
 
-    /**
-     * Starts reading. Events from while the node was down come first, so the proxy names and the access log must be set
-     * up before.
-     */
+    /** Starts reading. Buffered events arrive at once, so set up the proxy names and the access log first. */
     public void start() {
         stream.start();
         failures.start();

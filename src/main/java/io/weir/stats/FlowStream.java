@@ -12,9 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the events of the data path and distributes them. It replaces the numbers of proxies and targets by their
- * names. It polls every few milliseconds, because the BPF programs do not wake it: a wakeup would cost a packet twenty
- * times as much as the event.
+ * Reads the events of the data path, replaces proxy IDs and target indices with names, and distributes the events. It
+ * polls every few milliseconds, because waking it from a BPF program would cost twenty times as much as writing the
+ * event.
  */
 public final class FlowStream implements AutoCloseable {
 
@@ -108,7 +108,7 @@ public final class FlowStream implements AutoCloseable {
     private void poll() {
         while (!closed) {
             try {
-                // A full batch means that more are waiting.
+                // Pause only after a partial batch; a full one means that more events are waiting.
                 if (readBatch() < BATCH) {
                     LockSupport.parkNanos(pollNanos);
                 }

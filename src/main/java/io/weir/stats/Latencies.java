@@ -38,7 +38,7 @@ public final class Latencies {
      */
     public record TargetLatencies(Distribution handshake, Distribution duration) {}
 
-    /** For one thread at a time. */
+    /** Records an event. Only one thread may call this at a time. */
     void add(FlowEvent event) {
         event.connection().target().ifPresent(target -> {
             switch (event) {

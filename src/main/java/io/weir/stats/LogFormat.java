@@ -54,7 +54,7 @@ final class LogFormat {
         };
     }
 
-    /** @param last a field that only some lines have */
+    /** @param last an optional field at the end of the line */
     private record Line(
             Instant time,
             Optional<FlowEvent.Connection> connection,
@@ -150,9 +150,7 @@ final class LogFormat {
                 + line.last().map(field -> " " + field.getValue()).orElse("");
     }
 
-    /**
-     * A JSON string (RFC 8259, section 7) in ASCII. The common log format escapes its quoted fields in the same way.
-     */
+    /** Formats an ASCII JSON string (RFC 8259, section 7). Also used for quoted common log fields. */
     private static String quoted(String text) {
         return '"' + escaped(text) + '"';
     }

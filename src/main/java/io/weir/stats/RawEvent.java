@@ -8,10 +8,10 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * An event of the data path, with numbers instead of proxies and targets.
+ * An event of the data path, with proxy IDs and target indices instead of names.
  *
  * @param nanos when the data path wrote it, by the monotonic clock of {@link System#nanoTime}
- * @param proxy number of the proxy
+ * @param proxy the proxy's ID
  * @param target index of the target
  * @param what the change of the connection
  */

@@ -15,7 +15,7 @@ import java.util.Optional;
 /**
  * A log file that is rotated when it would become too large: {@code access.log} becomes {@code access.log.1}, which
  * becomes {@code access.log.2}, and the oldest is removed. The file always ends with a complete line, even after a
- * crash. For one thread.
+ * crash. Not thread-safe.
  */
 final class RotatingFile implements AutoCloseable {
 
@@ -168,7 +168,7 @@ final class RotatingFile implements AutoCloseable {
             try {
                 open.get().channel().close();
             } catch (IOException failed) {
-                // The lines are already written.
+                // Nothing is lost, because the lines are already written.
             }
             open = Optional.empty();
         }

@@ -14,7 +14,7 @@ public interface TrackedFlows {
 
     /**
      * @param flow the flow, with its totals if they are requested and kept
-     * @param proxy the proxy's number
+     * @param proxy the proxy's ID
      * @param target the target's index
      * @param silent whether lists omit the flow, because it is not open and has been idle for longer than its timeout
      */

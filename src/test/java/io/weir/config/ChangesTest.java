@@ -22,7 +22,7 @@ class ChangesTest {
     /** Two configurations, and the lines that describe their differences. */
     static Stream<Arguments> rows() {
         return Stream.of(
-                row(web(A + B, ""), web(B + A, ""), ""), // another order is not a difference
+                row(web(A + B, ""), web(B + A, ""), ""), // reordering is not a change
                 row(
                         web(A + B, ""),
                         web(A.replace("50", "40") + B.replace("50", "60"), ""),
@@ -66,7 +66,7 @@ class ChangesTest {
                         "{:proxies [] :settings {:admin-api {:enabled true :port 2 :tls {:cert \"c\" :key \"k\"}}}}",
                         "RESTART settings.admin-api.port: 1 -> 2",
                         "RESTART settings.admin-api.tls: none -> {:cert \"c\" :key \"k\"}"),
-                row( // for a node with a cluster
+                row( // changes to the settings of a running cluster
                         cluster(
                                 ":seeds [\"192.0.2.2:7946\"] :keyring-file \"one\" :sync-drain true :sync-conntrack true"
                                         + " :health-check-share 2"),
@@ -87,7 +87,7 @@ class ChangesTest {
                         cluster(":keyring-file \"one\""),
                         cluster(":keyring-file \"one\" :require-forward-secrecy true"),
                         "settings.cluster.require-forward-secrecy: false -> true"),
-                row( // the API is off in both
+                row( // the admin API is disabled in both configurations
                         "{:proxies [] :settings {:admin-api {:port 1}}}",
                         "{:proxies [] :settings {:admin-api {:port 2}}}",
                         "settings.admin-api.port: 1 -> 2"));

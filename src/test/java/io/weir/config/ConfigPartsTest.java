@@ -31,7 +31,7 @@ final class ConfigPartsTest {
         });
     }
 
-    /** The tree in the form that comes from JSON. */
+    /** Converts a tree to the form that the JSON parser produces. */
     private static Object plain(Object tree) {
         return switch (tree) {
             case Keyword keyword -> keyword.name();

@@ -54,7 +54,7 @@ final class RandomConfig {
 
     private final Random random;
     private final Settings.XdpMode mode;
-    /** The counter that makes names, addresses and ports different. */
+    /** A counter that makes names, addresses and ports unique. */
     private int serial;
 
     /** Whether targets may be without a port, because their listener has several. */
@@ -93,7 +93,7 @@ final class RandomConfig {
                 .with(ProxyOption.MODE, pick(Mode.NAT, Mode.FULL_NAT))
                 .with(ProxyOption.ENCAPSULATION, pick(Encapsulation.values()))
                 .with(ProxyOption.GUE_PORT, random.nextInt(1, 65_536))
-                // Without an address, two proxies could have the same port on the loopback interface.
+                // Only with a VIP: otherwise two proxies could conflict on the loopback interface.
                 .with(ProxyOption.LOCAL_CLIENTS, vip && random.nextBoolean())
                 .with(ProxyOption.HAIRPIN, random.nextBoolean())
                 .with(ProxyOption.SOURCE_ADDRESSES, maybe(this::sources))

@@ -34,7 +34,7 @@ class SniRoutesInFileTest {
     }
 
     @Test
-    void quic_is_mentioned_only_if_the_proxy_takes_udp() {
+    void the_quic_note_appears_only_if_the_proxy_accepts_udp() {
         assertThat(file.notes()).anyMatch(note -> note.contains("QUIC"));
         assertThat(ConfigFile.read(FILE.replace(":listen {", ":listen {:protocols [:tcp] "), "tls.edn")
                         .notes())

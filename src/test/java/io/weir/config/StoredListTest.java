@@ -25,7 +25,7 @@ class StoredListTest {
                     .toList(),
             FILE);
 
-    /** Every later version must read this. */
+    /** A list stored in format 1, which every later version must be able to read. */
     private static final String FORMAT_1 =
             ";; weir-list 1 /nowhere/our+staff.txt lb+1 1790000000000 67e011345b138b01 AAkKgCDAAAIBIUIgAQ24AKEgAQ24AAAAAAAAAAAAAAAB\n";
 

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
 class HiddenFieldsTest {
 
     /**
-     * The records with hidden fields, each with the other classes that may call its constructors. Those create a record from
-     * scratch. All other code copies it with a {@code with} method.
+     * The records with hidden fields, each with the classes that may call its constructors to create it from scratch.
+     * All other code must copy the record with a {@code with} method.
      */
     private static final Map<Class<?>, List<String>> CREATORS = Map.of(
             Proxy.class, List.of("ProxyKeys", "Flags"),
@@ -73,7 +73,7 @@ class HiddenFieldsTest {
         assertThat(forbiddenConstructions(WEIR)).as("use a with method").isEmpty();
     }
 
-    /** Both methods lose the options of the targets. */
+    /** Examples of the mistake: both methods lose the options of the targets. */
     static final class LosesFields {
 
         Group byCall(Group group) {
@@ -105,7 +105,7 @@ class HiddenFieldsTest {
                 .isSubsetOf(CREATORS.keySet().stream().map(Class::getName).toList());
     }
 
-    /** Setting a value to a plain copy of itself must give an equal record, and {@code equals} compares the hidden fields. */
+    /** Sets each component to a plain copy of its own value. The result must be equal, including the hidden fields. */
     @Test
     void every_with_method_keeps_the_hidden_fields() throws ReflectiveOperationException {
         Proxy proxy = WITH_HIDDEN_FIELDS.proxies().getFirst();

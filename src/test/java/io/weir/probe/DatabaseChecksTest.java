@@ -53,7 +53,7 @@ class DatabaseChecksTest {
     }
 
     @Test
-    void a_tcp_check_with_a_PROXY_header_finishes_the_login_of_MySQL() throws Exception {
+    void a_tcp_check_with_a_PROXY_header_completes_the_MySQL_login() throws Exception {
         Proxy proxy = ConfigFile.parse("""
                 {:proxies [{:name "db" :listen {:port 3306} :default-target "10.0.0.1:3306" :proxy-protocol :v2}]}
                 """, "weir.edn").proxies().getFirst();
@@ -145,7 +145,7 @@ class DatabaseChecksTest {
             ''                         | E | 53300 | false | PostgreSQL: state 53300
             ''                         | E | 57P03 | false | PostgreSQL: state 57P03
             """)
-    void PostgreSQL_passes_if_it_only_warns_or_refuses_the_database(
+    void PostgreSQL_passes_despite_a_warning_or_a_refused_database(
             String keys, String type, String state, boolean passes, String message) {
         try (FakeServer server = FakeServer.of((connection, _) -> {
             DataInputStream in = new DataInputStream(connection.getInputStream());

@@ -50,7 +50,7 @@ class HealthProberTest {
             prober = new HealthProber(this, this::check, () -> now * MILLI, random);
         }
 
-        /** Refusals come at once, timeouts after the timeout. */
+        /** A refused connection fails at once; a timeout is reported only after the check's timeout. */
         private CompletableFuture<CheckResult> check(Probe probe) {
             CheckResult answer = answers.getOrDefault(probe.target(), passed());
             boolean slow = answer instanceof CheckResult.Failed failed && failed.error() == CheckError.TIMEOUT;
@@ -140,7 +140,7 @@ class HealthProberTest {
     }
 
     @Test
-    void a_target_comes_back_after_its_healthy_threshold() {
+    void a_target_recovers_after_reaching_its_healthy_threshold() {
         world.answer(TARGET, failed(CheckError.CONNECTION_REFUSED));
         world.prober.setTargets(one(check(Type.TCP, 1000, 500, 2, 3)));
         world.pass(4000);

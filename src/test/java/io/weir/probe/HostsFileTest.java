@@ -73,9 +73,9 @@ class HostsFileTest {
         Files.setLastModifiedTime(path, earlier);
         assertThat(file.addresses("web")).hasToString("[10.0.0.1]");
 
-        Files.writeString(path, TEXT.replace("10.0.0.1 ", "10.0.0.7 ")); // the same size
+        Files.writeString(path, TEXT.replace("10.0.0.1 ", "10.0.0.7 ")); // the file size does not change
         assertThat(file.addresses("web")).hasToString("[10.0.0.7]");
-        Files.writeString(path, TEXT.replace("10.0.0.1 ", "10.0.0.8 ")); // possibly with the same timestamp too
+        Files.writeString(path, TEXT.replace("10.0.0.1 ", "10.0.0.8 ")); // the timestamp may not change either
         assertThat(file.addresses("web")).hasToString("[10.0.0.8]");
 
         Path next = directory.resolve("next");

@@ -104,7 +104,7 @@ class KindsOfChecksTest {
     }
 
     @Test
-    void a_udp_check_fails_on_refusal_and_on_silence_only_if_it_expects_a_response() throws Exception {
+    void a_udp_check_fails_if_refused_or_if_an_expected_response_is_missing() throws Exception {
         Endpoint place;
         try (DatagramSocket server = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
             place = Endpoint.of("127.0.0.1", server.getLocalPort());
@@ -122,7 +122,7 @@ class KindsOfChecksTest {
     }
 
     @Test
-    void a_command_gets_its_target_without_a_shell_and_is_killed_at_its_timeout() {
+    void a_command_runs_without_a_shell_receives_its_target_and_is_killed_on_timeout() {
         Endpoint target = Endpoint.of("192.0.2.9", 81);
         String keys = ":type :command :command \"probe\"";
         program = List.of("/bin/sh", "-c", "echo $WEIR_ADDRESS $WEIR_PORT \"$0\"; exit 3", "$HOME;");

@@ -103,7 +103,7 @@ class NameWatchTest {
     }
 
     @Test
-    void a_name_is_refreshed_at_its_interval_give_or_take_a_tenth() {
+    void a_name_is_refreshed_at_its_interval_with_ten_percent_jitter() {
         NameWatch watch = watching("web", found("10.0.0.1"), NO_V6);
         world.pass(watch, 3000);
         List<Long> asked = world.asked.subList(3, world.asked.size());

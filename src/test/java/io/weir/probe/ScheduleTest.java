@@ -125,7 +125,7 @@ class ScheduleTest {
     }
 
     @Test
-    void next_returns_when_the_next_task_is_due() {
+    void next_returns_the_due_time_of_the_next_task() {
         assertThat(schedule.next()).isEmpty();
         schedule.setTasks(Map.of("a", Duration.ofMillis(1000)), 0);
         long next = schedule.next().orElseThrow();

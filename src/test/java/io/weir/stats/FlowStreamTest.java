@@ -72,7 +72,7 @@ class FlowStreamTest {
     }
 
     @Test
-    void an_event_keeps_the_connections_splice() throws Exception {
+    void an_event_includes_the_splice_of_its_connection() throws Exception {
         try (FlowStream stream = new FlowStream(source, NAMES, event -> {}).start()) {
             Subscription<FlowEvent> all = stream.subscribe(10);
             RawEvent plain = Events.raw(4711);

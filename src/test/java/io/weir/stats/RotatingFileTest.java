@@ -39,7 +39,7 @@ class RotatingFileTest {
     }
 
     @Test
-    void with_one_file_a_full_file_is_emptied() throws IOException {
+    void a_full_file_is_truncated_if_max_files_is_one() throws IOException {
         Path path = directory.resolve("access.log");
         write(path, 10, 1, "aaaa");
         write(path, 10, 1, "bbbb");

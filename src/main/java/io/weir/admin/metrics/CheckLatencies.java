@@ -21,7 +21,7 @@ public final class CheckLatencies {
 
     private final Map<ProxyTarget, Histogram> targets = new ConcurrentHashMap<>();
 
-    /** Adds a finished check. For one thread at a time. */
+    /** Adds a finished check. Only one thread may call this at a time. */
     public void add(ProxyTarget target, Duration latency) {
         targets.computeIfAbsent(target, _ -> new Histogram(BOUNDS)).add(latency);
     }

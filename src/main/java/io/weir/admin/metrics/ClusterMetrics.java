@@ -17,7 +17,7 @@ final class ClusterMetrics {
     static void addTo(Page page, ClusterStatus status) {
         page.gauge("lb_cluster_up", "Whether the node is a member of a cluster (1=yes).")
                 .add(status.state() == ClusterStatus.State.RUNNING);
-        // This gauge is untyped because Prometheus reserves the suffix _total for counters.
+        // This gauge is published as untyped, because its name ends in _total, which is reserved for counters.
         MetricFamily nodes = page.add(
                 "lb_cluster_nodes_total", Type.UNKNOWN, "Cluster nodes by state, including this node.", "state");
         MetricFamily shadows = page.gauge("lb_cluster_conntrack_sync", "Connections replicated from peers.");

@@ -48,7 +48,7 @@ final class DataPathMetrics {
         Map<String, Map<Integer, long[]>> rows = new TreeMap<>();
         for (Snapshot.ProxyStatus status : snapshot.proxies()) {
             Map<HelloOutcome, Long> outcomes = counted.getOrDefault(status.number(), Map.of());
-            // Keep the counts after the last route is removed. Otherwise they would count twice when a route is added.
+            // Keep publishing after the last route is removed, or a new route would make the old counts appear as new.
             if (!status.proxy().sniRoutes().isEmpty() || !outcomes.isEmpty()) {
                 long[] row = OUTCOMES.stream()
                         .mapToLong(outcome -> outcomes.getOrDefault(outcome, 0L))

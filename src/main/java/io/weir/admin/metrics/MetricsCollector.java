@@ -24,8 +24,8 @@ final class MetricsCollector extends Collector implements Collector.Describable 
     }
 
     /**
-     * Includes families without samples, because a registry asks for the names only once and a filtered scrape finds no
-     * others.
+     * Includes families without samples, because a registry asks for the names only once. A filtered scrape would
+     * otherwise miss families that get samples later.
      */
     @Override
     public List<MetricFamilySamples> describe() {

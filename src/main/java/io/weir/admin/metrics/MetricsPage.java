@@ -35,7 +35,7 @@ final class MetricsPage extends Handler.Abstract {
     private final Metrics metrics;
     private final HeapShare readings = new HeapShare(Heap.LIMIT / 16);
 
-    /** Metrics that stay in the heap until they are sent. */
+    /** One reading of the metrics, with the heap reservation that it holds until it is sent. */
     private record Reading(List<MetricFamily> families, HeapShare.Lease lease) {}
 
     MetricsPage(String path, Metrics metrics) {
@@ -67,7 +67,8 @@ final class MetricsPage extends Handler.Abstract {
     }
 
     /**
-     * Waits for heap space while holding the lock, so that at most one reading is not accounted for in the heap share.
+     * Reads the metrics, then reserves heap for them. The lock is held throughout, so that at most one reading exists
+     * without a reservation.
      */
     private synchronized Reading read(long deadlineNanos) {
         if (deadlineNanos - System.nanoTime() > 0) {

@@ -56,8 +56,8 @@ public final class MetricsServer implements AutoCloseable {
     }
 
     /**
-     * Closes each connection after a fixed time, unless a large page is making progress. Otherwise very slow clients
-     * could occupy all connections.
+     * Closes each connection after a fixed time, unless a large response is still making progress. Otherwise very slow
+     * clients could occupy all connections.
      */
     private record Lifetime(Server server, Duration timeout) implements Connection.Listener {
 

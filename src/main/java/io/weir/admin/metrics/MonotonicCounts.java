@@ -5,8 +5,8 @@ import java.util.Map;
 
 /**
  * Keeps published counters from decreasing. The data path counts a target under an index, and restarts at 0 when the
- * target gets a new index. The last values of the old index are carried into the sum. If any value of a row decreases,
- * the whole row is treated as reset.
+ * target gets a new index. The last values of the old index are therefore added to the published sum. A row is a set of
+ * related counters; if any of them decreases, the whole row is treated as reset.
  *
  * @param <K> the key of a published counter, for example a target
  * @param <S> the data path's slot for the counter; a key can have several slots at once

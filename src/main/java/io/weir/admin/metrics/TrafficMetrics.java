@@ -146,8 +146,8 @@ final class TrafficMetrics {
     }
 
     /**
-     * Returns a compact immutable map. These maps are kept between scrapes and nearly all have one entry, for which a
-     * HashMap is five times too large.
+     * Merges two maps into a compact immutable one. The result is kept between scrapes and nearly always has one entry,
+     * for which a HashMap needs five times the memory.
      */
     private static <S> Map<S, long[]> union(Map<S, long[]> earlier, Map<S, long[]> later) {
         Map<S, long[]> union = new HashMap<>(earlier);

@@ -30,7 +30,7 @@ import java.util.function.Supplier;
 public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
 
     private static final Duration POLL = Duration.ofMillis(25);
-    /** A heartbeat is needed because only a write detects a disconnected reader. */
+    /** The number of polls between heartbeats, which are needed because only a write detects a disconnected reader. */
     private static final int POLLS_TO_HEARTBEAT = 10;
 
     /**
@@ -149,7 +149,7 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
         }
     }
 
-    /** @param hasProxy whether the filter's proxy still exists; a new proxy with the same name gets another number */
+    /** @param hasProxy whether the filter's proxy still exists; a new proxy with the same name gets another ID */
     private void pump(Inspection.Trace trace, BooleanSupplier hasProxy, OutputStream out)
             throws IOException, InterruptedException {
         BooleanSupplier isAuthorized = events.admitted();

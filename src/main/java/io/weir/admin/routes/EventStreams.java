@@ -127,9 +127,7 @@ public final class EventStreams implements AutoCloseable {
         }
     }
 
-    /**
-     * The subscriptions of one reader. DNS and connection events are frequent, so they are subscribed only on request.
-     */
+    /** The subscriptions of one reader. DNS and connection events are frequent, so they are opt-in. */
     private final class Sources implements AutoCloseable {
 
         private final Subscription<Notice> notices = node.notices().apply(QUEUE_SIZE);
@@ -137,7 +135,7 @@ public final class EventStreams implements AutoCloseable {
         private final Subscription<NameStatus> names;
         private final Subscription<Sourced<FlowEvent>> flows;
 
-        /** Notices held back until earlier route events are sent, because weight changes follow from route changes. */
+        /** Notices that wait for earlier route events, so that a weight change is sent after its cause. */
         private final List<Notice> held = new ArrayList<>();
 
         Sources(Set<String> kinds) {
@@ -209,7 +207,7 @@ public final class EventStreams implements AutoCloseable {
         }
     }
 
-    /** Returns a test that stays true until the readers are disconnected. */
+    /** Returns a condition that is true until all readers are next disconnected. */
     BooleanSupplier admitted() {
         int before = disconnections.get();
         return () -> !closed && disconnections.get() == before;
@@ -225,9 +223,7 @@ public final class EventStreams implements AutoCloseable {
         out.flush();
     }
 
-    /**
-     * Disconnects all readers. Called when the keys change, because a reader is authenticated only when it connects.
-     */
+    /** Disconnects all readers. Called when API keys change, because readers authenticate only on connecting. */
     public void disconnectAll() {
         disconnections.incrementAndGet();
     }

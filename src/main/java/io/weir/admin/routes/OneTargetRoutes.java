@@ -122,8 +122,8 @@ record OneTargetRoutes(ManagedNode node) {
     }
 
     /**
-     * Normalizes a target, so that every spelling that can add a target also finds it. Otherwise a caller would wrongly
-     * conclude that the target is gone. The file syntax omits the port "any".
+     * Normalizes a target's text, so that a target is found by any spelling that could add it. Otherwise a caller could
+     * wrongly conclude that it is gone. The port "any" is omitted, as in the file.
      */
     private String canonical(String text, Proxy proxy) {
         try {

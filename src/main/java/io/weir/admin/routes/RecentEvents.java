@@ -11,8 +11,8 @@ final class RecentEvents {
     private static final int KEPT = 100;
 
     /**
-     * Route events have their own limit, because one reload can change thousands of routes and would evict all other
-     * events.
+     * The number of route events kept. It is a separate limit, because one reload can change thousands of routes and
+     * would evict all other events.
      */
     private static final int KEPT_ROUTES = 20;
 
@@ -30,7 +30,7 @@ final class RecentEvents {
         }
     }
 
-    /** The newest first. */
+    /** The events, newest first. */
     synchronized List<EventView> latest() {
         return List.copyOf(latest);
     }

@@ -23,16 +23,16 @@ import java.util.function.Function;
 /** A request as handlers see it. It holds its heap reservations until it is closed. */
 public final class Request implements AutoCloseable {
 
-    /** Enough for ten thousand proxies with a route each. */
+    /** The body size limit, which is enough for ten thousand proxies with one route each. */
     public static final int MAX_BODY = 4 << 20;
 
-    /** A revision has up to 16 MiB with its lists, and JSON adds escapes. Parsing a body needs several times its size in heap memory. */
+    /**
+     * The body size limit for a revision, which has up to 16 MiB plus JSON escapes. It is lower on a small heap,
+     * because parsing needs several times the body's size.
+     */
     static final int MAX_REVISION_BODY = Math.clamp(Heap.LIMIT / 16, MAX_BODY, 24 << 20);
 
-    /**
-     * Bodies up to this size need no heap reservation, so that a drain request does not queue behind large
-     * configurations.
-     */
+    /** Bodies up to this size reserve no heap, so that a drain request does not wait behind large uploads. */
     private static final int SMALL_BODY = 4 << 10;
 
     private static final String RIGHTS = "rights";
@@ -57,7 +57,7 @@ public final class Request implements AutoCloseable {
     }
 
     /**
-     * Waits until the heap has room for one row per target.
+     * Waits until enough heap can be reserved to list all targets.
      *
      * @throws HttpError on timeout
      */

@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Limits the heap used by all requests together. Each kind of request has its own share, so that readers cannot delay a
- * change. To avoid deadlock, a request reserves shares in the order of the methods below.
+ * Limits the heap used by all requests together. Each kind of request has its own budget, so that readers cannot delay
+ * a change. To avoid deadlock, a request reserves from the budgets in the order of the methods below.
  */
 public final class RequestMemoryLimits {
 
-    /** Longer than a reload of the largest configuration. */
+    /** How long a request waits for heap. This is longer than a reload of the largest configuration. */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     /** The maximum heap needed for one byte of JSON, once it is parsed into a tree and a configuration. */
@@ -37,7 +37,7 @@ public final class RequestMemoryLimits {
         return take(bodies, length * BYTES_PER_BODY_BYTE, "large bodies");
     }
 
-    /** A reload or dry run builds a second configuration of unknown size, so it reserves the whole share. */
+    /** Reserves the whole reload budget, because a reload or dry run builds a second configuration of unknown size. */
     HeapShare.Lease reload() {
         return take(reloads, Heap.LIMIT, "reloads");
     }

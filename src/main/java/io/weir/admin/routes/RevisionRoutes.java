@@ -25,7 +25,10 @@ public record RevisionRoutes(ManagedNode node) {
     private static final String DRY_RUN = "dry-run";
     private static final int LONGEST_CONFIRM_SEC = 86_400;
 
-    /** @param state {@code running}, {@code refused}, {@code earlier}, or after a split {@code lost} and then {@code aside} */
+    /**
+     * @param state {@code running}, {@code refused}, {@code earlier}, or after a network partition {@code lost} and
+     *     later {@code aside}
+     */
     public record RevisionView(
             int number, String id, String parent, String author, String node, long timeMs, String note, String state) {}
 
@@ -173,7 +176,7 @@ public record RevisionRoutes(ManagedNode node) {
 
     /** Requires an API key, because otherwise every user of the host could obtain the keyring. */
     private RouteResponse invite() {
-        of(node); // throws without revisions: the API key must then not give access to the cluster's keys
+        of(node); // throws unless revisions are on; only then may the API key reveal the cluster's keys
         AdminApi api = node.settings().control().adminApi();
         if (api.apiKey().isEmpty() && api.apiKeyFile().isEmpty()) {
             throw new HttpError(

@@ -40,7 +40,7 @@ public record Route(
     public enum Access {
         ANYONE,
         READ,
-        /** Reading data that identifies clients. */
+        /** Allows reading data that identifies clients. */
         CLIENTS,
         WRITE
     }
@@ -147,7 +147,7 @@ public record Route(
         return answers(Shape.listOf(type)).by(call -> RouteResponse.ok(views.apply(call)));
     }
 
-    /** Makes the handler wait until the heap has room for one row per target. Call this after setting the handler. */
+    /** Makes the handler first reserve enough heap to list all targets. Call this after setting the handler. */
     Route withRowMemory() {
         return by(call -> {
             call.admitRows();
@@ -159,9 +159,7 @@ public record Route(
         return new Route(method, path, summary, access, parameters, request, status, response, other);
     }
 
-    /**
-     * The path in Javalin's syntax. A source may span several segments, because callers may leave its slash unencoded.
-     */
+    /** The path in Javalin's syntax. A source prefix may span two segments if its slash is not encoded. */
     public String pattern() {
         return path.replace("{source}", "<source>");
     }

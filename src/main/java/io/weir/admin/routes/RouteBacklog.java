@@ -9,14 +9,14 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * The route changes that one event reader has not received yet. One step, such as a reload, can have thousands. All
- * readers share the step's list, and each takes a few changes at a time.
+ * The route changes that one event reader has not received yet. One configuration step, such as a reload, can change
+ * thousands of routes. All readers share that step's list, and each takes a few changes at a time.
  */
 final class RouteBacklog implements AutoCloseable {
 
     /**
-     * If a reader is further behind than this when the next step arrives, its backlog is dropped, because it keeps old
-     * configurations in the heap.
+     * A reader's backlog is dropped if it has more changes than this when the next step arrives. Otherwise it would
+     * keep old configurations in the heap.
      */
     static final int MAX_BEHIND = 32_768;
 

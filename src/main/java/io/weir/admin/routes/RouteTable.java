@@ -53,7 +53,8 @@ public record RouteTable(List<Route> routes) {
     }
 
     /**
-     * Any change may create a revision, so it needs an author, and its configuration errors must become HTTP errors.
+     * Wraps a route that makes changes. It records the author for a possible revision, and converts configuration
+     * errors to HTTP errors.
      */
     private static Route authored(Route route, ManagedNode node) {
         return route.by(request -> Author.as(

@@ -26,10 +26,10 @@ import java.util.stream.Stream;
 /** Liveness, readiness and status of the node. */
 public final class StatusRoutes {
 
-    /** Reading all counters from the kernel is expensive. All callers share one read within this time. */
+    /** How long packet counters are cached, because reading all of them from the kernel is expensive. */
     private static final Duration OLDEST_VERDICTS = Duration.ofMillis(100);
 
-    /** Finding obstacles is slow, because it lists all firewall rules. */
+    /** How long host settings that block traffic are cached, because finding them lists all firewall rules. */
     private static final Duration OLDEST_OBSTACLES = Duration.ofSeconds(30);
 
     private final ManagedNode node;
@@ -234,10 +234,7 @@ public final class StatusRoutes {
                 events.view());
     }
 
-    /**
-     * Disabled forwarding is an obstacle too. It is taken from the outages, which are fresher than the cached
-     * obstacles.
-     */
+    /** Adds disabled IP forwarding to the cached obstacles. It is taken from the outages, which are more current. */
     private List<String> obstacles(List<Ongoing> outages) {
         Stream<String> forwarding = outages.stream()
                 .map(Ongoing::outage)

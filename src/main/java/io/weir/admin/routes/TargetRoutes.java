@@ -166,7 +166,7 @@ record TargetRoutes(ManagedNode node) {
                 .map(Duration::ofMillis);
         fields.close();
         List<Endpoint> targets = targets(text, proxy);
-        // The end of a drain is an event.
+        // Do not wait for the drain; its end is reported as an event.
         forAny(targets, target -> node.operations().drains().start(proxy, target, timeout));
         return RouteResponse.created(
                 drains(text, targets), Route.API + "drains/" + SourceRoutes.encoded(called(text, targets)));

@@ -61,8 +61,8 @@ final class AdminListener {
         config.http.maxRequestSize = Request.MAX_BODY;
         QueuedThreadPool threads = HttpListener.threadPool("weir-admin", THREADS);
         threads.setIdleTimeout((int) IDLE.toMillis());
-        // Requests use platform threads. Health checks run on virtual threads, and thousands of them would compete with
-        // a long response for the carrier threads.
+        // Run requests on platform threads. On virtual threads, a long response would compete with thousands of health
+        // checks for the carrier threads.
         threads.setVirtualThreadsExecutor(Executors.newCachedThreadPool(
                 Thread.ofPlatform().daemon().name("weir-admin-request").factory()));
         config.jetty.threadPool = threads;
@@ -81,8 +81,8 @@ final class AdminListener {
             // Do not let Jetty answer 400 if the certificate does not match the requested name: the client checks that.
             http.addCustomizer(new SecureRequestCustomizer(false));
         }
-        // Jetty refuses these by default: encoded slashes (the source 10.0.0.0%2F8), encoded percent signs (the target
-        // [fe80::1%25eth0]:80), and brackets that are not encoded.
+        // Allow what Jetty refuses by default: encoded slashes (the source 10.0.0.0%2F8), encoded percent signs (the
+        // target [fe80::1%25eth0]:80), and brackets that are not encoded.
         http.setUriCompliance(UriCompliance.DEFAULT.with(
                 "sources have slashes, zones have percent signs, IPv6 targets have brackets",
                 UriCompliance.Violation.AMBIGUOUS_PATH_SEPARATOR,

@@ -68,7 +68,7 @@ public final class AdminServer implements AutoCloseable {
         return admin;
     }
 
-    /** Initializes the library classes in advance. That accounts for most of the time of {@link #start}. */
+    /** Initializes the library classes in advance, which otherwise takes most of the time of {@link #start}. */
     public static void loadClasses() {
         Javalin.create();
         ApiJson.bytes(Map.of());

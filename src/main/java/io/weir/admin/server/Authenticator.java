@@ -85,7 +85,7 @@ final class Authenticator {
                 .orElseThrow(() -> unauthorized(
                         Reason.NO_KEY, caller, "send a key: X-API-Key: KEY, or Authorization: Bearer KEY"));
         Grant grant = guesses.grant(caller.address(), key, keys, System.nanoTime())
-                // Local users must not be able to lock the operator out.
+                // Throttle local callers instead, so that a local user cannot lock the operator out.
                 .or(() -> Optional.of(caller.address()).filter(isOwn).map(_ -> guesses.grantThrottled(key, keys)))
                 .orElseThrow(() -> {
                     refused.add(Reason.TOO_MANY_WRONG_KEYS, caller.address());

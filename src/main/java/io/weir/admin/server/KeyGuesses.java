@@ -95,9 +95,8 @@ final class KeyGuesses {
     }
 
     /**
-     * Checks the key of a local caller, who must not be locked out: the operator and everyone behind a local HTTP proxy
-     * share that address. The checks are queued instead, which limits all local callers together to 100 keys per
-     * second.
+     * Checks the key of a local caller. Local callers are never locked out, because the operator shares that address
+     * with everyone behind a local HTTP proxy. Instead their checks are queued and limited to 100 per second in total.
      */
     Grant grantThrottled(String key, ApiKeys keys) {
         throttle.lock();

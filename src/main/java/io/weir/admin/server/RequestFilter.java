@@ -49,8 +49,7 @@ final class RequestFilter {
         refuseOverride(caller);
         String method = context.req().getMethod();
         boolean isApi = context.path().startsWith("/api");
-        // API paths must not end in a slash: DELETE connections/$ID with an empty variable must not end all
-        // connections.
+        // Keep a trailing slash in API paths, or DELETE connections/$ID with an empty $ID would end all connections.
         String path = isApi ? context.path() : context.path().replaceFirst("(?<=[^/])/$", "");
         if (isApi) {
             context.header("Cache-Control", "no-store");

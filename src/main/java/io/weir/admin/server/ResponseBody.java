@@ -23,12 +23,12 @@ final class ResponseBody extends OutputStream {
 
     private static final Logger LOG = LoggerFactory.getLogger(ResponseBody.class);
 
-    /** Below this size, compression does not pay. */
+    /** Smaller bodies are not worth compressing. */
     private static final int LARGE = 8 << 10;
 
     /**
-     * Limits the total time. A client that reads single bytes never hits the idle timeout, and would keep its share of
-     * the heap.
+     * The time limit for a whole response. A client that reads single bytes never hits the idle timeout, and would keep
+     * its heap reservation.
      */
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 /** Reads a file with a key or a certificate. */
 final class SecretFile {
 
-    /** Far larger than any certificate chain. */
+    /** The file size limit, which is far larger than any certificate chain. */
     private static final int MAX_BYTES = 1 << 20;
 
     private SecretFile() {}

@@ -91,7 +91,7 @@ final class TlsFiles {
         }
     }
 
-    /** Java accepts a key that does not match the certificate, and then every handshake fails. */
+    /** Refuses a key that does not match the certificate. Java would accept it, and every handshake would fail. */
     private static void requirePair(AdminApi.Tls files, List<X509Certificate> chain, PrivateKey key) {
         if (isPair(chain.getFirst().getPublicKey(), key)) {
             return;

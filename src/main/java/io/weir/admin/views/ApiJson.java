@@ -29,7 +29,7 @@ import java.util.regex.Pattern;
 /** Writes views as JSON with names in kebab-case, and reads requests as plain trees. */
 public final class ApiJson {
 
-    /** The deepest configuration nests eight levels. */
+    /** The nesting limit. The deepest valid configuration has eight levels. */
     private static final int MAX_DEPTH = 32;
 
     private static final Pattern INTERNALS = Pattern.compile(

@@ -66,7 +66,7 @@ public final class ClusterViews {
      * @param own the number of connections that this node replicates to its peers
      * @param shadows the number of connections replicated from peers
      * @param capacity the maximum number of shadows
-     * @param shadowsByOwner the shadows by the node that owns the connections
+     * @param shadowsByOwner the number of shadows per owning node
      * @param unprotected own connections that no live peer has acknowledged yet
      * @param promoted connections taken over from peers since the data path was loaded
      * @param lagP50Ms the median replication delay; 0 if there was no new connection in the last minute
@@ -128,7 +128,7 @@ public final class ClusterViews {
      * @param receivedBytes bytes received since this node started
      * @param restarts the number of full resynchronizations, in either direction
      * @param repairs how often the peer resent some of its connections
-     * @param refused the peer's connections for which this node had no room
+     * @param refused the peer's connections for which this node had no capacity
      * @param kept the peer's connections that this node has taken over
      * @param unknown the peer's connections whose target is not configured here
      */

@@ -44,7 +44,7 @@ public final class TargetViews {
      * @param targetId the address and port, or the host name and port while the name is unresolved
      * @param destination the target as configured
      * @param name the target's {@code :name}, or null
-     * @param source the source of the target's source route, or null
+     * @param source the prefix or host name of the target's source route, or null
      * @param sniHostname the server name of the target's SNI route, or null
      * @param status the check result; unknown without checks and before the first result
      * @param forced the operator's override, or null

@@ -1,4 +1,2 @@
-/**
- * The records that the admin API sends, and how they are written as JSON. Knows no route.
- */
+/** The records that the admin API sends, and how they are written as JSON. Does not depend on the routes. */
 package io.weir.admin.views;

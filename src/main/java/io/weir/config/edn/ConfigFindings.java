@@ -8,7 +8,7 @@ import java.util.List;
 /** Collects the errors in a configuration, so that all of them are reported at once. */
 public final class ConfigFindings {
 
-    /** Further errors are only counted, so that a huge invalid file cannot fill the memory. */
+    /** The maximum number of stored errors. The rest are only counted, so that a huge file cannot fill the heap. */
     private static final int MAX_ERRORS = 1000;
 
     private final List<ConfigFinding> errors = new ArrayList<>();

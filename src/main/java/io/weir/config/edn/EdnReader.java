@@ -20,7 +20,7 @@ import us.bpsm.edn.util.CharClassify;
  */
 public final class EdnReader {
 
-    /** The deepest valid configuration has eight levels. */
+    /** The nesting limit. The deepest valid configuration has eight levels. */
     private static final int MAX_DEPTH = 32;
 
     private final EdnText text;
@@ -54,7 +54,7 @@ public final class EdnReader {
         try {
             return reader.document();
         } catch (SyntaxException wrong) {
-            // A missing quote inverts all later strings, so report the quote instead of the resulting error.
+            // A missing quote swaps strings and non-strings in the rest of the file, so report it as the real cause.
             throw reader.openString > 0 ? new SyntaxException(reader.openString, SyntaxHints.QUOTE) : wrong;
         }
     }
@@ -160,7 +160,7 @@ public final class EdnReader {
                 yield new Edn.Foreign("the tagged literal " + Excerpt.of(tag.toString()), line);
             }
             case BigInteger number
-            when number.bitLength() < Long.SIZE -> // Clojure writes them as 80N
+            when number.bitLength() < Long.SIZE -> // Clojure may write small integers as BigInt, such as 80N
                 new Edn.Whole(number.longValue(), line);
             case Number _ -> new Edn.Foreign("the number " + Excerpt.of(text.token()), line);
             case Character character -> new Edn.Foreign("a character", line);
@@ -236,7 +236,7 @@ public final class EdnReader {
         return new Edn.Table(entries, line);
     }
 
-    /** Errors do not quote the arguments of programs, because errors are logged and shown to callers with the read-only key. */
+    /** Reads :commands without quoting arguments in errors, which are logged and shown to read-only callers. */
     private Form commands(int depth) {
         try {
             return form(depth);
@@ -300,7 +300,7 @@ public final class EdnReader {
         if (text.isBetweenStrings()) {
             return "a quote is missing before " + Excerpt.of(text.word());
         }
-        // The scanner does not check everything: "1e+" and "a/b/c/d" fail with other exceptions.
+        // The scanner throws unrelated exception types for some invalid tokens, such as "1e+" and "a/b/c/d".
         return SyntaxHints.explain(text.word())
                 .orElseGet(() -> refused instanceof EdnSyntaxException syntax
                         ? sentence(syntax)

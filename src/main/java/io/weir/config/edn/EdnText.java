@@ -10,10 +10,10 @@ import us.bpsm.edn.util.CharClassify;
 /** Feeds text to the scanner of edn-java and counts lines, which the library's own sources do not do. */
 final class EdnText implements Parseable {
 
-    /** A longer token means a broken or malicious file. The limit also keeps the parsing of huge numbers fast. */
+    /** The maximum token length. Only a broken or malicious file exceeds it, and huge numbers would parse slowly. */
     private static final int MAX_TOKEN = 65_536;
 
-    /** The most characters of a word that are examined for an error hint. */
+    /** How many characters of a word are examined to find a hint for an error. */
     private static final int MAX_WORD = 100;
 
     private static final Pattern WITH_COMMAS = Pattern.compile("[0-9]{1,3}(?:,[0-9]{3})+(?![0-9])");
@@ -73,10 +73,7 @@ final class EdnText implements Parseable {
         return text.substring(tokenStart, end);
     }
 
-    /**
-     * Whether the current word directly follows one quote and precedes another, which means that an earlier quote is
-     * missing.
-     */
+    /** Whether the current word sits directly between two quotes, which means that an earlier quote is missing. */
     boolean isBetweenStrings() {
         int end = tokenStart + word().length();
         return tokenStart > 0 && text.charAt(tokenStart - 1) == '"' && end < text.length() && text.charAt(end) == '"';
@@ -116,7 +113,7 @@ final class EdnText implements Parseable {
     @Override
     public int read() {
         if (position >= text.length()) {
-            position = text.length() + 1; // so that unread returns to the end
+            position = text.length() + 1; // one past the end, because unread steps back by one
             return END_OF_INPUT;
         }
         if (position - tokenStart > MAX_TOKEN) {

@@ -26,8 +26,8 @@ public final class Lines {
     }
 
     /**
-     * The line of the value at a path. If the value was not written, the line of the innermost map or vector on its path; 0
-     * without a file.
+     * The line of the value at a path. For a missing value, returns the line of the nearest enclosing map or vector.
+     * Returns 0 if there is no file.
      */
     public int of(String path) {
         return find(path, true).line();

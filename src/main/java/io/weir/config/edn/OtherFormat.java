@@ -4,7 +4,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Recognises JSON and YAML by the beginning of a text that is not valid EDN, to give a helpful error. */
+/** Detects that an invalid configuration is JSON or YAML, from its first characters, to give a helpful error. */
 public final class OtherFormat {
 
     /** A key in quotes with a colon, at the start of an object. */

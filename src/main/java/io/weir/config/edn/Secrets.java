@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Values that must not appear in errors, logs and API responses, which more people can read than the file. */
+/** Values that must not appear in errors, logs or API responses, because those have more readers than the file. */
 public final class Secrets {
 
     /** The settings whose values are secret. */
@@ -25,7 +25,7 @@ public final class Secrets {
         return KEYS.contains(name);
     }
 
-    /** A program, with one placeholder for all its arguments. */
+    /** Returns a command line with one placeholder in place of all its arguments. */
     public static List<String> withoutArguments(List<?> words) {
         String program = String.valueOf(words.getFirst());
         return words.size() == 1 ? List.of(program) : List.of(program, "***");

@@ -11,10 +11,7 @@ public final class SyntaxHints {
 
     public static final String QUOTE = "a string begins here and does not end on its line: is a quote missing?";
 
-    /**
-     * Describes a string that spans lines. That is valid EDN, but is refused because it nearly always means a missing
-     * quote.
-     */
+    /** The error for a string that spans lines. That is valid EDN, but nearly always means a missing quote. */
     static final String OPEN_STRING = "a string that does not end on its line";
 
     private static final String CURLY_QUOTES = "“”„‟«»″‶＂";

@@ -14,7 +14,7 @@ import java.util.function.Predicate;
  */
 record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
 
-    /** Many rules can share one long list, and indexing it for each of them would take quadratic memory. */
+    /** Larger key sets are not indexed, because a long list that many rules share would take quadratic memory. */
     private static final int MAX_KEYS = 256;
 
     static Condition of(Predicate<Connection> test) {

@@ -9,8 +9,8 @@ import java.util.Set;
 /**
  * A class of connections that all rules treat alike.
  *
- * @param clients a prefix, excluding the more specific prefixes that rules mention
- * @param name the TLS server name, or {@code *.domain} for the names below a domain that no rule mentions
+ * @param clients a prefix, excluding any more specific prefix that a rule mentions
+ * @param name the TLS server name, or {@code *.domain} for all subdomains that no rule mentions
  */
 record Connection(ImportedListener listener, Cidr clients, String name) {
 

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The programs whose files can be imported. Each has the name of its program and of its systemd unit. */
+/** The programs whose files can be imported. Each constant is named after the program and its systemd unit. */
 public enum Dialect {
     KEEPALIVED(
             "(?:@\\S+\\s+)?(?:virtual_server|virtual_server_group|real_server|global_defs|vrrp_(?:instance|script|sync_group))\\b.*"),

@@ -29,7 +29,7 @@ public final class Directive {
         return words.getFirst();
     }
 
-    /** The keyword is word 0. */
+    /** Returns the word at this index. The keyword has index 0. */
     String word(int index) {
         if (index >= words.size()) {
             throw refusal("a value is missing after '" + words.getLast() + "'");

@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
 final class Draft {
 
     /**
-     * A future proxy.
+     * A proxy to be generated.
      *
      * @param listeners every combination of the proxy's addresses, ports and protocols
      * @param options the proxy keys that do not come from its pools
@@ -38,12 +38,12 @@ final class Draft {
     final Remarks remarks = new Remarks();
     final InputFiles files = new InputFiles();
     final List<Service> services = new ArrayList<>();
-    /** The settings, with their values as EDN. */
+    /** The generated settings, with their values as EDN text. */
     final Map<String, String> settings = new LinkedHashMap<>();
-    /** The name under {@code :commands} of each command line. */
+    /** Maps each command line to its name under {@code :commands}. */
     final Map<List<String>, String> commands = new LinkedHashMap<>();
 
-    /** Whether nginx may also serve HTTP, so that it must keep running. */
+    /** Whether nginx may also serve HTTP, in which case it must keep running. */
     boolean mayHaveSites;
 
     private final Map<String, Integer> serviceNames = new HashMap<>();
@@ -114,8 +114,8 @@ final class Draft {
     }
 
     /**
-     * Splits listeners into proxies. A proxy listens on every combination of its addresses, ports and protocols, so
-     * each group must be such a full product.
+     * Groups listeners into proxies. A proxy listens on every combination of its addresses, ports and protocols, so
+     * each group must contain all of its combinations.
      */
     private static Collection<List<ImportedListener>> listenerGroups(
             List<ImportedListener> listeners, Routing routing) {

@@ -52,7 +52,7 @@ final class Forms {
         return values.stream().map(value -> string(value.toString())).collect(Collectors.joining(" ", "[", "]"));
     }
 
-    /** A port or an HTTP status is a number, and a range of them is a string. */
+    /** Formats a port or an HTTP status as a number, and a range of them as a string. */
     static String range(String text) {
         return Patterns.matches(text, "[0-9]{1,5}") ? String.valueOf(Integer.parseInt(text)) : string(text);
     }
@@ -69,7 +69,7 @@ final class Forms {
     }
 
     static String printable(String text) {
-        for (int i = 0; i < text.length(); i++) { // The pattern is slow, and nearly all text is plain.
+        for (int i = 0; i < text.length(); i++) { // Look for an unprintable character first, because the regex is slow.
             if (text.charAt(i) < ' ' || text.charAt(i) > '~') {
                 return UNPRINTABLE.matcher(text).replaceAll("?");
             }
@@ -77,7 +77,7 @@ final class Forms {
         return text;
     }
 
-    /** Converts a name to one that Weir accepts, and makes it unique among the taken ones. */
+    /** Converts a name to one that Weir accepts and that is not in {@code taken} yet. */
     static String unique(String wanted, Map<String, Integer> taken) {
         StringBuilder allowed = new StringBuilder();
         wanted.chars()

@@ -98,8 +98,8 @@ final class HaproxyCheck {
 
     /**
      * Converts HAProxy's timeouts to one total timeout. Without "timeout check", a check may take the whole interval.
-     * "timeout check" starts after the connection is established, so the connect time is added, and a connect-only
-     * check ignores it.
+     * With it, the connect time is added, because "timeout check" starts only after connecting. A check that only
+     * connects ignores "timeout check".
      */
     private static long timeout(Map<String, String> keys, long interval, Map<String, Long> timeouts) {
         Long answer = timeouts.get("check");
@@ -118,8 +118,8 @@ final class HaproxyCheck {
     }
 
     /**
-     * Sets :proxy-protocol where the defaults differ. HAProxy's check inherits the server's PROXY header only if it has
-     * no port or addr of its own, whereas Weir's inherits it on any served port.
+     * Sets :proxy-protocol where the defaults differ. HAProxy's check sends the server's PROXY header only if the check
+     * has no port or addr of its own. Weir's check sends it to any port that the proxy forwards to.
      */
     private void proxyHeader(Server server, Map<String, String> options, Map<String, String> keys) {
         boolean hasHeader = options.containsKey("send-proxy") || options.containsKey("send-proxy-v2");
@@ -287,7 +287,7 @@ final class HaproxyCheck {
             keys.put(
                     "expect",
                     what.equals("string") ? Forms.payload(expected.getLast()) : Forms.regex(expected.getLast()));
-            if (!isFurther) { // HAProxy then ignores the status.
+            if (!isFurther) { // HAProxy ignores the status if it only matches the body.
                 keys.put("expected-codes", "[\"200-599\"]");
             }
         } else {

@@ -23,7 +23,7 @@ final class HaproxyConditions {
     final MatchKeys matchKeys = new MatchKeys();
 
     private final Draft draft;
-    /** ACLs are parsed only when a rule uses them, so that an unsupported but unused ACL is not reported. */
+    /** The ACL lines by name. They are parsed only when a rule uses them, so that unused ACLs cause no remarks. */
     private final Map<String, List<Directive>> declared = new HashMap<>();
 
     private final Map<String, Condition> parsed = new HashMap<>();
@@ -32,17 +32,15 @@ final class HaproxyConditions {
         this.draft = draft;
     }
 
-    /**
-     * Declares an ACL line. It also applies to earlier rules, so all lines are declared before the first rule is read.
-     */
+    /** Registers an ACL line. An ACL also applies to rules above it, so register all ACLs before reading any rule. */
     void declare(Directive acl) {
         acl.word(2);
         declared.computeIfAbsent(acl.word(1), _ -> new ArrayList<>()).add(acl);
     }
 
     /**
-     * Parses the condition that starts with {@code if} or {@code unless} at word {@code start}. A rule without one
-     * always matches.
+     * Parses the condition that starts with {@code if} or {@code unless} at word {@code start}. A rule without a
+     * condition always matches.
      */
     Condition of(Directive rule, int start) {
         if (start >= rule.words.size()) {

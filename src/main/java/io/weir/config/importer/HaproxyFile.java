@@ -95,9 +95,7 @@ final class HaproxyFile {
         }
     }
 
-    /**
-     * Prepends a section's defaults. The empty name in {@code defaults} stands for the most recent defaults section.
-     */
+    /** Prepends the inherited defaults to a section. The map's key "" holds the latest defaults section. */
     private void inherit(Directive section, Map<String, List<Directive>> defaults) {
         boolean isDefaults = section.keyword().equals("defaults");
         int from = section.words.lastIndexOf("from");
@@ -122,8 +120,8 @@ final class HaproxyFile {
     }
 
     /**
-     * Reports a section that only serves HAProxy's own pages. A monitor page needs a remark, because other hosts may
-     * poll it to route clients.
+     * Reports a section that only serves HAProxy's own pages. A monitor page needs a remark, because upstream routers
+     * or balancers may poll it.
      */
     private void ownPage(Directive section) {
         if (!section.keyword().equals("backend")) {
@@ -143,7 +141,7 @@ final class HaproxyFile {
         return switch (line.wordOr(action, "")) {
             case "server", "server-template", "dispatch" -> true;
             case "redirect" -> !ownPaths.contains(line.wordOr(action + 2, ""));
-            // A bare 4xx status only rejects the other paths of a statistics section.
+            // In a statistics section, a bare 4xx status only rejects all other paths.
             case "return" ->
                 !line.wordOr(2, "").equals("status") || !line.wordOr(3, "").startsWith("4");
             default -> false;

@@ -233,7 +233,7 @@ final class HaproxyPool {
         }
     }
 
-    /** Sets a key that is per server in HAProxy but per proxy in Weir. An empty value omits the key. */
+    /** Sets a key that HAProxy has per server but Weir has per proxy. An empty value omits the key. */
     private void ofAll(String key, Function<Map<String, String>, String> value) {
         String first = servers.values().stream().findFirst().map(value).orElse("");
         servers.forEach((server, options) -> {

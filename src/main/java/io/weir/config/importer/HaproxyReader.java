@@ -27,7 +27,7 @@ final class HaproxyReader {
             "\\$(?:(?<bare>[A-Za-z_]\\w*)|\\{(?<name>\\.?\\w+)(?<words>\\[\\*])?(?:-(?<fallback>[^}]*))?})");
     private static final Pattern PREDICATE =
             Pattern.compile("(?<not>!?)\\s*(?<name>\\w+)(?:\\((?<arguments>[^()]*)\\))?");
-    /** An unset variable in these directives does not affect any service. */
+    /** Directives that affect no service, so an unset variable in them is harmless. */
     private static final Set<String> WITHOUT_EFFECT =
             Remarks.keywords("log log-format stats user group chroot pidfile description node");
 

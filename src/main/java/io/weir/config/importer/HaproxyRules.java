@@ -18,7 +18,7 @@ final class HaproxyRules {
     private final RuleList<Directive> backends = new RuleList<>();
     private final RuleList<String> servers = new RuleList<>();
 
-    /** By phase, the accept rules whose conditions Weir cannot evaluate. They matter only if a reject rule follows. */
+    /** The accept rules whose conditions Weir cannot evaluate, by phase. They matter only if a reject rule follows. */
     private final Map<String, Map<Directive, String>> undecided = new LinkedHashMap<>();
 
     private final Remarks remarks;
@@ -90,7 +90,7 @@ final class HaproxyRules {
         if (Patterns.matches(action, "accept|reject|silent-drop")) {
             access(line.word(1), line, 3, !action.equals("accept"));
         } else if (Patterns.matches(action, "track-sc.*|capture|set-var.*|set-log-level|sc-.*")) {
-            remarks.meaningless(line); // A rule that uses the stored values is reported separately.
+            remarks.meaningless(line); // These actions only store values; rules that use them are reported.
         } else {
             remarks.unknown(line);
         }

@@ -83,7 +83,7 @@ final class HaproxySection {
             throw line.refusal("a frontend has no servers; move this line to a backend, or make the section a listen");
         }
         if (section.keyword().equals("backend") && Patterns.matches(line.keyword(), "bind|(use|default)_backend")) {
-            if (section.block.contains(line)) { // No remark for inherited lines, which are meant for frontends.
+            if (section.block.contains(line)) { // Inherited lines get no remark, because they are meant for frontends.
                 remarks.differs(line, "HAProxy ignores this in a backend too; move it to a frontend, or remove it");
             }
             return;
@@ -130,7 +130,7 @@ final class HaproxySection {
         ofClients.put("mode", line);
     }
 
-    /** Reports an HTTP directive. In mode tcp it is harmless, because HAProxy ignores it too. */
+    /** Reports an HTTP directive. In "mode tcp" it is harmless, because HAProxy ignores it too. */
     private void ofHttp(Directive line) {
         if (isHttp && line.keyword().equals("monitor-uri")) {
             remarks.breaks(line, "the servers would get this request; " + Remarks.USE_READY);
@@ -171,7 +171,7 @@ final class HaproxySection {
 
     private void bind(Directive line, int first) {
         String device = "";
-        boolean isDual = true; // as with Linux's default, net.ipv6.bindv6only = 0
+        boolean isDual = true; // the default matches Linux's net.ipv6.bindv6only = 0
         for (int i = first + 1; i < line.words.size(); i++) {
             String option = line.word(i);
             switch (option) {

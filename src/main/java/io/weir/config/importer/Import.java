@@ -17,7 +17,7 @@ public final class Import {
 
     /** How a remark changes which clients or servers are served. */
     public enum Effect {
-        /** The program answered some clients itself, with a status page or an error page. */
+        /** The original program answered some clients itself, with a status page or an error page. */
         OWN_PAGE,
         /** A server on the balancer sees the client's address. */
         CLIENT_ADDRESS,
@@ -25,7 +25,7 @@ public final class Import {
         IPV4_CLIENTS,
         /** IPv6 clients are served by only one of the programs, or by fewer servers. */
         IPV6_CLIENTS,
-        /** Programs on the balancer are not served. */
+        /** Clients that run on the balancer's own host are not served. */
         LOCAL_CLIENTS,
         /** Server names that a pattern matches only in part take a different route. */
         LONGER_NAMES,
@@ -68,7 +68,7 @@ public final class Import {
             Function<String, Optional<String>> environment,
             Function<String, Map<Integer, String>> check) {}
 
-    /** The most line numbers in one remark. The comments in the generated file list all of them. */
+    /** The maximum number of line numbers in a printed remark. The comments in the generated file list all of them. */
     private static final int MAX_LINES_NAMED = 12;
 
     private final Dialect dialect;
@@ -146,10 +146,7 @@ public final class Import {
         return text.text(settings);
     }
 
-    /**
-     * keepalived's file without its virtual servers and with the lines that Weir needs; empty if it has no VRRP
-     * instance.
-     */
+    /** The adapted keepalived file: virtual servers removed, Weir's lines added. Empty if it has no VRRP instance. */
     public Optional<String> keepalived() {
         return keepalived.map(VrrpFile::text);
     }
@@ -218,7 +215,7 @@ public final class Import {
                                 + ")");
     }
 
-    /** Values are left out, because some are passwords. */
+    /** Names a directive without its values, because some values are passwords. */
     private static String title(Directive directive) {
         int words = directive.keyword().matches("tcp-re(quest|sponse)")
                 ? 3

@@ -26,7 +26,7 @@ final class ImportedText {
     private final Map<Draft.Service, String> proxies = new IdentityHashMap<>();
     private final Map<Directive, Draft.Service> places = new HashMap<>();
     private final Set<Draft.Service> leftOut = Collections.newSetFromMap(new IdentityHashMap<>());
-    /** The proxies by their first line in the most recently generated text. */
+    /** Maps the first line number of each proxy in the last generated text to that proxy. */
     private final NavigableMap<Integer, Draft.Service> lines = new TreeMap<>();
 
     private int lastLineOfProxies;
@@ -48,7 +48,7 @@ final class ImportedText {
     }
 
     /**
-     * Turns the proxies that Weir would refuse into comments, so that the rest can be used.
+     * Comments out the proxies that Weir would refuse, so that the rest of the file can be used.
      *
      * @param check returns the errors of a file by their lines
      */
@@ -76,7 +76,7 @@ final class ImportedText {
         List<Remarks.Remark> general = new ArrayList<>();
         Map<Draft.Service, List<Remarks.Remark>> remarks = new IdentityHashMap<>();
         for (List<Remarks.Remark> same : Remarks.grouped(draft.remarks.all())) {
-            // A remark that breaks is repeated at each proxy, because each needs an edit.
+            // A breaking remark is repeated above every affected proxy, because each of them needs an edit.
             boolean isGeneral = same.getFirst().severity() == Remarks.Severity.DIFFERS
                     && same.stream().anyMatch(remark -> !isInSameProxy(remark, same.getFirst()));
             for (Remarks.Remark remark : same) {
@@ -113,7 +113,7 @@ final class ImportedText {
         return String.join("\n", text) + (endsInComment ? "\n  ]" : "]") + settings(further) + "}\n";
     }
 
-    /** Compares the unique names, because comparing two proxies would compare all their routes. */
+    /** Whether two remarks concern the same proxy. Compares names, because Service.equals would compare all routes. */
     private boolean isInSameProxy(Remarks.Remark one, Remarks.Remark other) {
         return Optional.ofNullable(places.get(one.about()))
                 .map(Draft.Service::name)
@@ -137,9 +137,7 @@ final class ImportedText {
                         .collect(Collectors.joining("\n  ", "\n\n :settings\n {", "}"));
     }
 
-    /**
-     * Formats remarks as comments. A remark that applies to several lines appears once, and quotes the first of them.
-     */
+    /** Formats remarks as comments. A remark about several lines appears once, and quotes the first line. */
     private List<String> comments(List<Remarks.Remark> remarks, String indent) {
         List<String> comments = new ArrayList<>();
         for (List<Remarks.Remark> same : Remarks.grouped(remarks)) {
@@ -163,7 +161,7 @@ final class ImportedText {
                 lines.add(line.toString());
                 line = new StringBuilder(indent + ";;  ");
             }
-            // The EDN reader limits the length of a word, even in a comment.
+            // Truncate long words, because the EDN reader limits their length even in a comment.
             line.append(' ').append(word, 0, Math.min(word.length(), 1000));
         }
         lines.add(line.toString());

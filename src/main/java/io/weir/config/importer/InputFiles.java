@@ -19,16 +19,19 @@ import java.util.Objects;
 import java.util.regex.PatternSyntaxException;
 import java.util.stream.Stream;
 
-/** Reads the files of one import. Their total size is limited, so that multiplying includes cannot hang the import. */
+/**
+ * Reads the files of one import. Their total size is limited, so that files which include each other many times cannot
+ * hang the import.
+ */
 final class InputFiles {
 
     static final int MAX_DEPTH = 32;
 
     private static final int MAX_BYTES = 32 << 20;
     private static final int MAX_FILES = 20_000;
-    /** A directive takes about a kilobyte until the import ends. The largest configuration that Weir can run needs fewer. */
+    /** The directive limit. Each takes about a kilobyte of heap, and the largest runnable configuration has fewer. */
     private static final int MAX_DIRECTIVES = 250_000;
-    /** Leaves room for two prefix lists of the maximum size. */
+    /** The line limit, which allows for two prefix lists of the maximum size. */
     private static final int MAX_LINES = 2 * Prefixes.MAX + MAX_DIRECTIVES;
 
     private static final int MAX_WORDS = 3_000_000;
@@ -93,7 +96,7 @@ final class InputFiles {
     /**
      * Reads a file that the input refers to.
      *
-     * @throws Unsupported if the file cannot be read; it may exist only on the original host
+     * @throws Unsupported if the file cannot be read, for example because it is only on the original host
      */
     List<String> named(Path file) {
         try {

@@ -38,7 +38,10 @@ final class KeepalivedMacros {
                 && text.stripLeading().matches("(?s)[$@].*");
     }
 
-    /** Ignores a backslash in a comment, because in Shift JIS and GBK that byte can be half of a character. */
+    /**
+     * Whether a line ends in a backslash outside a comment. In a Shift JIS or GBK comment, that byte can be the second
+     * half of a character.
+     */
     static boolean endsInBackslash(String text) {
         return text.stripTrailing().endsWith("\\")
                 && KeepalivedReader.words(text + " .", false).stream().anyMatch("."::equals);
@@ -97,7 +100,7 @@ final class KeepalivedMacros {
     }
 
     private void loop(Directive loop, String arguments, Runnable body) {
-        // A list of several variables has each of its rows in braces.
+        // A list with several variables encloses each row in braces.
         boolean hasRows = arguments.strip().startsWith("{");
         List<List<String>> rows = Stream.of(arguments.strip().split(hasRows ? "}\\s*,?" : ",", hasRows ? 0 : -1))
                 .map(row -> Stream.of(row.replace("{", "").split(",", -1))

@@ -22,8 +22,8 @@ final class KeepalivedPool {
             mh-fallback flag-1 flag-3 log_all_failures nb_get_retry""");
 
     /**
-     * An unknown keyword that is one edit away from these is reported as a typo. Any other may come from a fork of
-     * keepalived, and breaks the import.
+     * Common keywords, for typo detection. An unknown keyword that is one edit away from these is reported as a typo.
+     * Any other may come from a fork of keepalived, and gets a breaking remark.
      */
     private static final List<String> USUAL = List.of(
             "weight",
@@ -288,7 +288,7 @@ final class KeepalivedPool {
         pool.options.put("session-persistence", Forms.map(keys));
     }
 
-    /** A quorum is a sum of weights. Here it matters only for deciding when the sorry server is used. */
+    /** Converts a quorum, a minimum sum of weights. The import uses it only to decide when the sorry server is used. */
     private void quorum(Directive line) {
         int lightest = virtual.all("real_server")
                 .mapToInt(real -> real.all("weight")

@@ -42,7 +42,7 @@ public final class KeepalivedReader {
     final Map<Directive, Span> spans = new HashMap<>();
 
     private final Draft draft;
-    /** Empty for {@link #unexpanded}. */
+    /** The preprocessor; empty when called from {@link #unexpanded}. */
     private final Optional<KeepalivedMacros> macros;
 
     private final List<Directive> top = new ArrayList<>();
@@ -140,7 +140,7 @@ public final class KeepalivedReader {
     private void take(Line line, List<String> tokens) {
         List<String> words = new ArrayList<>();
         for (String token : tokens) {
-            // A first value, such as a path, may begin with two slashes.
+            // "//" starts a comment, except at the start of the first value, which may be a path.
             if (token.equals("//") || (token.startsWith("//") && words.size() != 1)) {
                 slashComment(line, words, tokens.getLast());
                 return;

@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The client prefixes and server names that the rules mention. All others are treated alike, so {@link Routing} tests
- * only one of them.
+ * The client prefixes and server names that the rules mention. The rules treat all other clients and names alike, so
+ * {@link Routing} tests only one representative.
  */
 final class MatchKeys {
 

@@ -278,7 +278,7 @@ final class NginxServer {
             }
         }
         byName.forEach(named -> keys.add(named.getKey()));
-        // An exact name wins, and then the longest wildcard.
+        // Sort by nginx's precedence: exact names first, then wildcards from longest to shortest.
         byName.sort(Comparator.comparingInt(
                 named -> named.getKey().below() ? -named.getKey().domain().length() : Integer.MIN_VALUE));
         RuleList<NginxServer> servers = new RuleList<>();

@@ -60,7 +60,7 @@ final class NginxUpstreams {
             pool.options.put("mode", ":full-nat");
             if (upstream == null) {
                 remarks.read(pass, () -> pool.servers.add(server(pass, destination)));
-                // nginx looks up a computed name for each connection, and not when it starts.
+                // nginx resolves a name with variables per connection, so it need not resolve at startup.
                 pool.servers.forEach(server ->
                         server.isOptional = server.isNamed() && pass.word(1).contains("$"));
             } else {

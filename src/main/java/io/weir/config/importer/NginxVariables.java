@@ -18,7 +18,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Converts the variables with which an nginx server selects its upstream to functions of a connection. */
+/** Converts the variables that select an nginx upstream. Each becomes a function of the connection. */
 final class NginxVariables {
 
     private static final Pattern VARIABLE = Pattern.compile("\\$(?:\\{(\\w+)}|(\\w+))");
@@ -135,7 +135,7 @@ final class NginxVariables {
                 : isByClient ? connection -> connection.clients().toString() : template(map, map.word(1));
         boolean hasWildcards = map.all("hostnames").findAny().isPresent();
         Map<String, Function<Connection, String>> exact = new HashMap<>();
-        // The longest wildcard wins, and after those the first regular expression.
+        // nginx's precedence: wildcards from longest to shortest, then regular expressions in file order.
         RuleList<Function<Connection, String>> patterns = new RuleList<>();
         List<Directive> entries = map.block.stream()
                 .filter(entry -> !Patterns.matches(entry.keyword(), "hostnames|volatile"))

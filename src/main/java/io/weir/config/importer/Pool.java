@@ -21,7 +21,7 @@ final class Pool {
         this.origin = origin;
     }
 
-    /** Makes all servers but the first backups, so that each is used only if all earlier ones have failed. */
+    /** Marks every server except the first as a backup, so that each is used only if all earlier ones have failed. */
     void chain() {
         servers.stream().skip(1).forEach(server -> server.isBackup = true);
     }

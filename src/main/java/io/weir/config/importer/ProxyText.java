@@ -33,10 +33,7 @@ final class ProxyText {
             "proxy-protocol",
             "algorithm",
             "session-persistence");
-    /**
-     * The keys that affect what servers see, so pools must agree on them. Other keys only change how the load is
-     * spread.
-     */
+    /** The keys that affect what servers see, not just balancing. All pools of a proxy must agree on them. */
     private static final Set<String> VITAL = Set.of("mode", "source-addresses", "proxy-protocol", "on-unhealthy");
 
     private static final List<String> TIMING =
@@ -72,9 +69,9 @@ final class ProxyText {
     }
 
     /**
-     * The keys that all checks share, and that can therefore move to the proxy. A target's check with its own :type
-     * inherits no dialogue, so the type moves only together with the dialogue. Interval and timeout also move only
-     * together.
+     * The health check keys that all targets share, which can be written once on the proxy. A target with its own :type
+     * does not inherit :send, :expect, :steps or :command, so these are shared only together with :type. Likewise,
+     * interval and timeout are shared only as a pair.
      */
     private static Map<String, String> common(List<Map<String, String>> checks) {
         Map<String, String> common = new LinkedHashMap<>(checks.getFirst());
@@ -112,7 +109,7 @@ final class ProxyText {
         if (routing.byName().isEmpty()) {
             keys.remove("hello-timeout-ms");
         }
-        // The other programs refuse clients while no server is up, whereas Weir's default is to try the failed ones.
+        // The other programs refuse clients while no server is up, but by default Weir tries the failed servers.
         if (isChecked
                 || routing.defaultPool().isEmpty()
                 || Stream.of(routing.bySource(), routing.byName())
@@ -131,8 +128,8 @@ final class ProxyText {
     }
 
     /**
-     * Whether to set :local-clients. A socket serves local programs, and so does IPVS in NAT mode. A listener on lo
-     * does not need the key.
+     * Whether to set :local-clients. The original served local programs if it used a socket, or IPVS in NAT mode. A
+     * listener on lo serves them without the key.
      */
     private boolean servesLocalClients(String mode) {
         ImportedListener first = service.listeners().getFirst();
@@ -197,8 +194,8 @@ final class ProxyText {
     }
 
     /**
-     * The deny list. Weir's {@code :local} covers both address families, so the family that the original did not listen
-     * on is denied too.
+     * The deny list. Weir's {@code :local} listens on both address families, so if the original listened on only one,
+     * the other is denied.
      */
     private List<Cidr> denied() {
         List<Cidr> denied = routing.deny();
@@ -224,7 +221,10 @@ final class ProxyText {
         return denied;
     }
 
-    /** Merges the options of all pools, because Weir has most of them only once per proxy. The leading pool wins. */
+    /**
+     * Merges the options of all pools, because Weir sets most of them per proxy. In a conflict the default pool wins if
+     * it has several servers, and otherwise the largest pool.
+     */
     private Map<String, String> options() {
         Pool leading = routing.defaultPool()
                 .filter(pool -> pool.servers.size() > 1)
@@ -243,7 +243,7 @@ final class ProxyText {
                     leading.origin,
                     "with routes by server name a client's server is computed, not stored, so some clients move when servers change");
         }
-        // Computed persistence on a proxy applies only to its default group, because each route has its own key.
+        // Hash-based persistence on a proxy covers only its default group; each route has its own key for it.
         if (!isStored(leading) || !routing.byName().isEmpty()) {
             options.compute(
                     "session-persistence",
@@ -270,10 +270,7 @@ final class ProxyText {
         return pool.options.containsKey("session-persistence");
     }
 
-    /**
-     * Writes a prefix list. If it equals the content of a file, the file is referenced instead, because another tool
-     * may update it.
-     */
+    /** Writes a prefix list. If it equals a file's content, names the file, so that later updates apply. */
     private void clients(String key, List<Cidr> prefixes, Map<String, String> keys) {
         if (prefixes.isEmpty()) {
             return;
@@ -328,7 +325,7 @@ final class ProxyText {
 
     private String targets(Optional<Pool> pool, String lineBreak) {
         if (pool.isEmpty()) {
-            // A group cannot be empty.
+            // A group cannot be empty, so refuse clients with one target of weight 0.
             Map<String, String> keys = address(pools.getFirst().servers.getFirst());
             keys.put("weight", "0");
             return "; These clients are refused, because the target has no weight."

@@ -48,13 +48,13 @@ final class Remarks {
         remarks.add(new Remark(about, Severity.DIFFERS, text));
     }
 
-    /** Adds a remark that changes which clients or servers are served. */
+    /** Adds a remark about a difference in which clients or servers are served. */
     void differs(Directive about, Effect effect, String text) {
         differs(about, text);
         affects(about, effect);
     }
 
-    /** Records the effect of a directive that is reported in another way. */
+    /** Records a directive's effect without adding a remark, for directives that are reported elsewhere. */
     void affects(Directive about, Effect effect) {
         effects.add(Map.entry(about, effect));
     }

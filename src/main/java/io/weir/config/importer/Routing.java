@@ -17,8 +17,8 @@ import java.util.stream.Stream;
  * The routes of a listener, in Weir's terms. An empty pool means that connections are refused.
  *
  * <p>The other programs try their rules in order, whereas in Weir the most specific prefix or name wins. So rules are
- * not translated one by one. They are evaluated for one connection of each class that they distinguish, and the results
- * become routes.
+ * not translated one by one. Instead they are evaluated for one sample connection per client prefix and server name,
+ * and the results become routes.
  *
  * @param needsHello whether connections without a TLS hello are refused
  */
@@ -64,7 +64,7 @@ record Routing(
         private final Rules rules;
         private final Consumer<String> loss;
         private final List<String> names;
-        /** The client prefixes, each after the prefixes that contain it. */
+        /** The client prefixes, ordered so that a wider prefix precedes the prefixes inside it. */
         private final Set<Cidr> clients = new LinkedHashSet<>();
 
         private final Set<Cidr> served = new LinkedHashSet<>();
@@ -74,7 +74,7 @@ record Routing(
             this.rules = rules;
             this.loss = loss;
             this.names = List.copyOf(matchKeys.names);
-            // A wildcard listener of Weir has both address families, so the rules are evaluated for both.
+            // A wildcard listener in Weir accepts both address families, so evaluate the rules for both.
             Stream.concat(
                             Stream.of(new Cidr(ImportedListener.ANY_V4, 0), new Cidr(ImportedListener.ANY_V6, 0)),
                             matchKeys.prefixes.stream().sorted(Comparator.comparingInt(Cidr::prefixLength)))

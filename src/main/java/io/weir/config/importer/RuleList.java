@@ -50,8 +50,8 @@ final class RuleList<T> {
     }
 
     /**
-     * Returns the result of the first matching rule. Candidates are tested strictly in order, because a later condition
-     * may throw.
+     * Returns the result of the first matching rule. Rules are tested strictly in order, so that a later condition
+     * cannot throw if an earlier rule matches.
      */
     Optional<T> first(Connection connection) {
         List<List<Rule<T>>> candidates = candidates(connection);

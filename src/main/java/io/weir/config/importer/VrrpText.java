@@ -58,7 +58,10 @@ final class VrrpText {
         this.reader = reader;
     }
 
-    /** Adapts the file when it is the imported one. Empty if it has no VRRP instance, so that keepalived is no longer needed. */
+    /**
+     * Adapts keepalived's file when it is itself being imported. Empty if it has no VRRP instance, in which case
+     * keepalived is no longer needed.
+     */
     Optional<VrrpFile> withoutIpvs(List<Directive> top) {
         if (instances(top).isEmpty()) {
             return Optional.empty();
@@ -160,9 +163,9 @@ final class VrrpText {
     }
 
     /**
-     * Adds the weir-vips script, which moves the VIPs that are only in Weir's configuration together with the file's
-     * first VIP. Each state can have only one notify script. If the file already has one, the VIPs move at the script's
-     * next periodic run, within a second.
+     * Adds the weir-vips script. It makes the VIPs that only Weir's configuration has follow the first VIP of this
+     * file. keepalived allows one notify script per state, so if the file already has one, these VIPs move only at the
+     * next periodic run of weir-vips, within a second.
      *
      * @return the instance that must track the script; empty if the file has no address
      */
@@ -170,7 +173,7 @@ final class VrrpText {
         String command = instances.stream()
                 .flatMap(VrrpText::addresses)
                 .distinct()
-                .map(IpAddress::toString) // the notation of "ip address", which weir-vips compares with
+                .map(IpAddress::toString) // weir-vips compares this with the output of "ip address"
                 .collect(Collectors.joining(" ", "\"/usr/bin/bash /usr/lib/weir/weir-vips ", "\""));
         Optional<Directive> first = instances.stream()
                 .filter(instance -> addresses(instance).findAny().isPresent())
@@ -196,10 +199,7 @@ final class VrrpText {
                 });
     }
 
-    /**
-     * Removes the IPVS configuration. If the import breaks, the virtual servers that were not imported stay, with their
-     * groups and settings.
-     */
+    /** Removes the IPVS configuration, except virtual servers that were not imported and what they need. */
     private void removeIpvs(List<Directive> top) {
         Set<Directive> carried =
                 draft.services.stream().map(Draft.Service::origin).collect(Collectors.toSet());
@@ -244,7 +244,7 @@ final class VrrpText {
         }
     }
 
-    /** Whether the file runs scripts. If so, enable_script_security is not added, because it could disable them. */
+    /** Whether the file runs scripts. If so, enable_script_security is not added, as it could disable them. */
     private static boolean hasScripts(List<Directive> top) {
         return top.stream()
                 .filter(block -> !KeepalivedVirtualServers.isOfIpvs(block))
@@ -272,10 +272,7 @@ final class VrrpText {
         }
     }
 
-    /**
-     * The scripts and tracked processes that mention the program in their name or command. They fail once it is
-     * stopped.
-     */
+    /** The tracking scripts and processes that mention the program, and would fail once it is stopped. */
     private static List<Directive> trackersOf(String program, List<Directive> top) {
         return definitions(top)
                 .filter(definition -> Stream.concat(Stream.of(definition), definition.block.stream())

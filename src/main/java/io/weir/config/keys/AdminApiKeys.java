@@ -26,8 +26,8 @@ final class AdminApiKeys {
     private AdminApiKeys() {}
 
     private static Optional<AdminApi> read(Keys<AdminApi> keys) {
-        // Moving the listener needs a restart, because it would disconnect the callers. Keys and certificates can
-        // change at any time.
+        // Changing the address or port needs a restart, because it would disconnect the callers. API keys and
+        // certificates can change at any time.
         Keys<AdminApi> listener = keys.restart(Restart.YES);
         AdminApi read = new AdminApi(
                 listener.key("enabled", "serve the admin API and the dashboard")

@@ -57,7 +57,7 @@ public final class ClusterKeys {
                         gossip(atStart.part(Cluster::gossip)),
                         detection(atStart.part(Cluster::detection)),
                         sync(keys.part(Cluster::sync)),
-                        // Adding or removing the keyring would split a running cluster.
+                        // Adding or removing the keyring needs a restart, because it would split a running cluster.
                         keys.restart(Restart.OF_FIRST_AND_LAST)
                                 .key("keyring-file", "file of the keys that encrypt the traffic")
                                 .maybe(Kind.path(), "none", Cluster::keyringFile),

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Kinds that several sections use. They have their own class to avoid cycles in the static initialization of those
- * sections.
+ * Value types that several sections use. They are in a separate class to avoid static initialization cycles between
+ * those sections.
  */
 final class CommonKinds {
 

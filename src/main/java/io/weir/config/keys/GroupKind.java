@@ -26,14 +26,14 @@ import java.util.stream.Collectors;
 /** Reads and writes the targets of a group: a string or a map for one target, a vector for several. */
 public final class GroupKind implements Kind<Group> {
 
-    /** Only for writing and for the schema. Reading needs an instance with the actual defaults. */
+    /** An instance for writing and for the JSON schema only. Reading needs the proxy's actual defaults. */
     public static final GroupKind ANY = new GroupKind(HealthCheck.DEFAULT, List.of());
 
     private final Kind<HealthCheck> healthCheck;
     private final List<PortRange> listener;
 
     /**
-     * Creates the kind for one proxy.
+     * Creates the reader for the groups of one proxy.
      *
      * @param healthDefaults the defaults for a target's own {@code :health-check}
      * @param listener the listener's ports if it has several, in which case targets need no port

@@ -99,8 +99,8 @@ public final class HealthCheckKeys {
     }
 
     /**
-     * Groups the codes for writing. Only long runs become ranges, so that earlier versions, which have no ranges, can
-     * read ordinary lists.
+     * Groups consecutive status codes for writing. Only long runs become ranges, because earlier versions cannot read
+     * ranges and should still be able to read typical lists.
      */
     private static List<List<Integer>> ranges(List<Integer> codes) {
         List<List<Integer>> ranges = new ArrayList<>();

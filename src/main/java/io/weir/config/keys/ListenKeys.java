@@ -23,7 +23,10 @@ public final class ListenKeys {
     private static final String SOME_INTERFACES = "write a vector of interface names, at least one";
     private static final String SOME_PROTOCOLS = "write a vector of :tcp and :udp, at least one";
 
-    /** Interface names without duplicates, by the kernel's rule (dev_valid_name): no slash, colon or blank, not "." or "..". */
+    /**
+     * A list of distinct interface names. As in the kernel's dev_valid_name, a name has no slash, colon or blank, and
+     * is not "." or "..".
+     */
     public static final Kind<List<String>> INTERFACES = Kind.distinct(
             Kind.text(
                     "(?!\\.{1,2}$)[\\x21-\\x2e\\x30-\\x39\\x3b-\\x7e]{1,15}",
@@ -51,8 +54,8 @@ public final class ListenKeys {
             .named("Listen", Map.of("oneOf", JsonSchema.either("port", "ports")));
 
     /**
-     * The total for single ports and ranges. Interfaces and ports multiply, so a small file can describe millions of
-     * listeners. This limit is checked before they are created.
+     * The limit for single-port and range listeners together. It is checked before they are created, because a small
+     * file can describe millions of combinations of interface and port.
      */
     public static final int MAX_LISTENERS = 2 * Listen.MAX_LISTENERS;
 
@@ -82,7 +85,7 @@ public final class ListenKeys {
         if ((keys.has("address") || keys.has("addresses")) && addresses.isEmpty()
                 || keys.has("interfaces") && interfaces.isEmpty()
                 || keys.has("protocols") && protocols.isEmpty()) {
-            // Without the invalid value, the listener would match more than intended and cause false conflicts.
+            // Skip the listener: with the invalid key ignored, it would match too much and cause false conflicts.
             return Optional.empty();
         }
         Set<Protocol> taken = Set.copyOf(protocols.orElse(List.of(Protocol.values())));
@@ -93,7 +96,7 @@ public final class ListenKeys {
                         : Optional.of(listen));
     }
 
-    /** {@code :local} is the empty list. */
+    /** Reads the VIPs. {@code :local} is returned as an empty list. */
     private static Optional<List<IpAddress>> addresses(Keys<Listen> keys) {
         Optional<List<IpAddress>> one = keys.key(
                         "address",

@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /**
- * Reads the keys of {@link ProxyOption}s. Default values are never written, so that earlier versions can read a
- * configuration that uses no newer option.
+ * Reads the keys of {@link ProxyOption}s. Default values are never written, so that an earlier version can read the
+ * configuration unless it uses a newer option.
  */
 final class OptionKeys {
     private final Keys<Proxy> keys;

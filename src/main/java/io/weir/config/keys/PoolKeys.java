@@ -27,7 +27,7 @@ public final class PoolKeys {
                     keys.key("group", "proxies with the same name send a client to the same host")
                             .maybe(CommonKinds.NAME, "the proxy's name", StoredPersistence::group))));
 
-    /** The two meanings of {@code :session-persistence}. */
+    /** The value of {@code :session-persistence}: true for hash-based persistence, or a map for stored persistence. */
     record Persistence(boolean isComputed, Optional<StoredPersistence> stored) {
         static final Persistence NONE = new Persistence(false, Optional.empty());
 

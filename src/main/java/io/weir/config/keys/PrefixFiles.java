@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
 /** The files of {@code :allow} and {@code :deny}. Parsing a configuration reads them, unless the caller supplies their content. */
 public final class PrefixFiles {
 
-    /** Enough for a full list of IPv6 prefixes with a comment on each line. */
+    /** The file size limit. It fits the largest list of IPv6 prefixes with a comment on each line. */
     private static final int MAX_BYTES = 64 << 20;
 
     private static final Pattern SECOND_PREFIX = Pattern.compile(";\\s*[0-9a-fA-F]*[.:][0-9a-fA-F.:/]+(;.*)?");
@@ -72,7 +72,10 @@ public final class PrefixFiles {
         throw new IllegalArgumentException(file + " is no regular file of at most " + (MAX_BYTES >> 20) + " MiB");
     }
 
-    /** Published lists have comments after # or ;. An invalid line is not quoted, because the file may be a secret that was named by mistake. */
+    /**
+     * Parses one prefix per line. Comments start with # or ;. Errors do not quote the line, because the configuration
+     * may name a secret file by mistake.
+     */
     private static List<Cidr> parse(String text) {
         List<Cidr> prefixes = new ArrayList<>();
         int number = 0;

@@ -12,8 +12,8 @@ import java.util.HexFormat;
 import java.util.Optional;
 
 /**
- * The value of {@code :allow} and {@code :deny}: prefixes, or a file with one per line. A file is read only for EDN
- * text, never for JSON from the admin API.
+ * The value of {@code :allow} and {@code :deny}: a vector of prefixes, or a file with one prefix per line. The file is
+ * read only for EDN text, never for JSON from the admin API.
  */
 final class PrefixesKind {
     private static final String ALLOWED =
@@ -23,7 +23,7 @@ final class PrefixesKind {
                     Kind.parsed(Cidr::parse, "write a prefix or an address as a string"), ALLOWED)
             .as(Prefixes::of, Prefixes::all);
 
-    /** The checksum is written too, so that a reload can detect a changed file. */
+    /** A list given as a file. Its checksum is written too, so that a reload can detect that the file has changed. */
     private static final Kind<Prefixes> NAMED = Structure.<Prefixes>of(ALLOWED, keys -> {
         Optional<Path> file = keys.key("file", "")
                 .required(

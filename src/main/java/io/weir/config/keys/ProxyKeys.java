@@ -35,7 +35,7 @@ public final class ProxyKeys {
 
     private static final String SOME_ADDRESSES = "write :auto, or a vector of addresses such as [\"10.0.0.81\"]";
 
-    /** {@code :auto} is the empty list. */
+    /** A list of source addresses. {@code :auto} is read as an empty list. */
     static final Kind<List<IpAddress>> SOURCE_ADDRESSES = sourceAddresses();
 
     public static final Structure<Proxy> STRUCTURE = under(Settings.DEFAULT).named("Proxy");
@@ -51,7 +51,7 @@ public final class ProxyKeys {
                 settings.control().circuitBreaker().orElse(CircuitBreaker.DEFAULT));
     }
 
-    /** The kinds of value that contain targets. */
+    /** Readers for the keys whose values contain targets. */
     private static final class Targets {
         private final Kind<Group> group;
         private final Kind<List<SourceRoute>> sourceRoutes;

@@ -25,7 +25,7 @@ public final class RouteKeys {
 
     private static final Map<String, Object> TARGETS_ONCE = Map.of("oneOf", JsonSchema.either("target", "targets"));
 
-    /** Only for writing and for the schema. Reading needs an instance with the actual defaults. */
+    /** An instance for writing and for the JSON schema only. Reading needs the proxy's actual defaults. */
     public static final Structure<SourceRoute> SOURCE_ROUTE = ofSources(GroupKind.ANY);
 
     public static final Structure<SniRoute> SNI_ROUTE = ofNames(GroupKind.ANY);

@@ -39,7 +39,7 @@ public final class TargetKeys {
 
     private static final Pattern NUMERIC = Pattern.compile("[0-9./ ]+");
 
-    /** An address or a name, in brackets if it has colons, and perhaps a port. */
+    /** The short form of a target: a host name or address (IPv6 in brackets), with an optional port. */
     private static final Pattern SHORT =
             Pattern.compile("(?:\\[(?<v6>[^\\]]+)]|(?<host>[^:\\[\\]]+))(?::(?<port>[0-9]{1,9}))?");
 
@@ -54,7 +54,7 @@ public final class TargetKeys {
     /** A target with the options that its group stores for it. */
     public record Member(Target target, TargetOptions options, boolean isOptional) {}
 
-    /** For writing, and for the schema. {@link #read} needs the defaults of the proxy. */
+    /** An instance for writing and for the JSON schema only. Reading uses {@link #read} with the proxy's defaults. */
     public static final Structure<Member> STRUCTURE = Structure.<Member>of(
                     ALLOWED,
                     keys -> read(keys, HealthCheckKeys.STRUCTURE, List.of()).member())
@@ -176,7 +176,7 @@ public final class TargetKeys {
         return listener.isEmpty() ? keys.refuse("port", "is missing; ports are 1-65535") : Optional.of(0);
     }
 
-    /** A range that equals the listener's range is accepted, and means the same as no port. */
+    /** Reads a target's port. A range equal to the listener's range is accepted, and means the same as no port. */
     private static Optional<Integer> portOrSame(Value value, List<PortRange> listener) {
         if (!PortKinds.isRange(value)) {
             return PORT.read(value);

@@ -92,7 +92,7 @@ public final class Contradictions {
             case Contradiction.Loopback target -> refuse(path, target.text());
             case Contradiction.NoPort target -> refuse(path, target.text());
             case Contradiction.WrongSum _, Contradiction.TargetTwice _ -> {
-                // GroupKind reports a target that is there twice, with its line. Weights are relative.
+                // Nothing to report: GroupKind reports duplicate targets, and weights need not sum to 100.
             }
         }
     }

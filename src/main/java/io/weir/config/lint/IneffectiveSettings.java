@@ -78,7 +78,7 @@ public final class IneffectiveSettings {
         return found.findings.errors();
     }
 
-    /** Listeners accept UDP by default, so HTTP/3 bypasses their SNI routes, which operators may not expect. */
+    /** Notes that HTTP/3 bypasses SNI routes. Operators may not expect this, but listeners accept UDP by default. */
     public static Stream<String> quicNotes(Desired desired) {
         return desired.proxies().stream()
                 .filter(proxy -> !proxy.sniRoutes().isEmpty()
@@ -89,7 +89,7 @@ public final class IneffectiveSettings {
                                 + " :protocols [:tcp] under :listen");
     }
 
-    /** Weights that nearly sum to 100 were probably meant as percentages, and one of them is mistyped. */
+    /** Notes weights that sum to nearly 100, because they were probably meant as percentages and contain a typo. */
     public static Stream<String> weightNotes(Desired desired) {
         return desired.proxies().stream()
                 .flatMap(
@@ -255,9 +255,7 @@ public final class IneffectiveSettings {
         }
     }
 
-    /**
-     * Request paths are decoded and normalised before they are compared, so a path with such characters never matches.
-     */
+    /** Warns about a metrics path that can never match, because request paths are decoded and normalised first. */
     private void metricsPath() {
         if (desired.settings().control().metrics().path().matches(".*([?#;]|%\\p{XDigit}{2}|//|/\\.\\.?(/|$)).*")) {
             warn("settings.metrics.path", "matches no request: write a plain path, as in \"/metrics\"");
@@ -298,7 +296,7 @@ public final class IneffectiveSettings {
                     && !proxy.isChecked(desired.settings())
                     && check.get().type() != HealthCheck.Type.NONE) {
                 warn(place, "this check" + NEVER);
-                return; // once for each group, because all its targets usually have the same check
+                return; // warn once per group, because its targets usually have the same check
             }
             check.ifPresent(found -> onlyOfHttp(place, found.type()));
         }

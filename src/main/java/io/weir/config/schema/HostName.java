@@ -7,7 +7,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Checks DNS names by RFC 1123. The underscore is allowed, too, because names of services use it. */
+/** Validates DNS names according to RFC 1123. Underscores are allowed too, because service names use them. */
 public final class HostName {
 
     private static final Pattern LABEL = Pattern.compile("[A-Za-z0-9_]([A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?");

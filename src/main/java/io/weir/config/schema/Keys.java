@@ -7,8 +7,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Declares and reads the keys of a map that is read to a record. A key is declared only once, where the record's constructor gets
- * its value. Reading, writing, the JSON schemas and the manual's tables all follow from this declaration.
+ * Declares and reads the keys of a map that is parsed into a record. Each key is declared once, in the expression that
+ * passes its value to the record's constructor. Reading, writing, the JSON schemas and the manual's tables are all
+ * derived from that declaration.
  */
 public final class Keys<R> {
 
@@ -33,19 +34,19 @@ public final class Keys<R> {
         return new Keys<>(section, defaults, Restart.NO, _ -> {});
     }
 
-    /** Collects the keys that a function declares. The function reads an empty map, and its result is ignored. */
+    /** Collects the keys that a function declares, by running it on an empty map and ignoring its result. */
     static <R> List<Key<R, ?>> declaredBy(Function<Keys<R>, ?> record, Optional<R> defaults) {
         List<Key<R, ?>> keys = new ArrayList<>();
         var _ = record.apply(new Keys<>(Section.empty(), defaults, Restart.NO, keys::add));
         return List.copyOf(keys);
     }
 
-    /** For keys whose change may need a restart. */
+    /** Returns a view for declaring keys whose change may need a restart. */
     public Keys<R> restart(Restart needed) {
         return new Keys<>(section, defaults, needed, declared);
     }
 
-    /** For keys of this map whose values are stored in a nested record. */
+    /** Returns a view for declaring keys of this map whose values are stored in a nested record. */
     public <P> Keys<P> part(Function<R, P> part) {
         return new Keys<>(section, defaults.map(part), restart, key -> declared.accept(key.within(part)));
     }
@@ -85,7 +86,7 @@ public final class Keys<R> {
         section.close();
     }
 
-    /** One key. The last argument of each method gets the value from a record. */
+    /** The declaration of one key. The last argument of each method is the getter for the key's value. */
     public final class Declaration {
 
         private final String name;

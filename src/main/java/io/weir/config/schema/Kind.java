@@ -54,7 +54,7 @@ public interface Kind<T> extends Reader<T> {
         };
     }
 
-    /** Adds a rule, which reports an error or returns the value. */
+    /** Adds a validation rule, which either reports an error or returns the value. */
     default Kind<T> checked(BiFunction<Value, T, Optional<T>> rule) {
         return of(value -> read(value).flatMap(found -> rule.apply(value, found)), this::write, this::schema);
     }
@@ -202,7 +202,7 @@ public interface Kind<T> extends Reader<T> {
         return of(reader, writer, () -> JsonSchema.type("string"));
     }
 
-    /** The same for values whose {@code toString} is the written text. */
+    /** A string that is converted by a parser, and written back with {@code toString}. */
     static <T> Kind<T> parsed(Function<String, T> parser, String allowed) {
         return parsed(parser, Object::toString, allowed);
     }

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 public enum Restart {
     NO,
     YES,
-    /** Only if the key is added or removed, not if its value changes. */
+    /** A restart is needed only if the key is added or removed, not if its value changes. */
     OF_FIRST_AND_LAST;
 
     public boolean isNeeded(@Nullable Object before, @Nullable Object after) {

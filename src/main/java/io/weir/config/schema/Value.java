@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/** A value of the document with its path. Readers report their errors to it. */
+/** A value of the document with its path. Readers report errors through {@link #refuse}. */
 public record Value(Edn edn, String path, ConfigFindings findings) {
 
     /** Reports an error at this value. Always returns empty, so that a reader can return the call's result. */
@@ -23,7 +23,7 @@ public record Value(Edn edn, String path, ConfigFindings findings) {
         return refuse("found " + description(edn) + "; " + allowed);
     }
 
-    /** Describes this value, or a part of it. Strings that may be the API key or a program's argument are not shown. */
+    /** Describes this value or a part of it for an error, hiding possible API keys and command arguments. */
     String description(Edn part) {
         boolean mayBeSecret = path.equals("settings.admin-api") || path.startsWith(Secrets.COMMANDS);
         if (path.startsWith(Secrets.COMMANDS) && (part instanceof Edn.Foreign || part instanceof Edn.Whole)) {

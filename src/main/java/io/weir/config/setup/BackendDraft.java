@@ -46,7 +46,7 @@ public record BackendDraft(
         return proxy + " is not in :mode :dsr, so its servers need neither the VIP nor a tunnel";
     }
 
-    /** An error message if no address of the nodes is known for a tunnel, because its rules would then drop all packets. */
+    /** Returns an error if no node address is known for a tunnel, whose firewall would then drop everything. */
     public Optional<String> missingSendersError() {
         return tunnels.stream()
                 .filter(outer -> path.senders(outer).isEmpty())
@@ -81,7 +81,7 @@ public record BackendDraft(
         return commands;
     }
 
-    /** Loading a tunnel module creates a fallback device that accepts packets from any address. */
+    /** Sets up the tunnel with the fallback device that its module creates, which accepts any sender. */
     private List<String> tunnel(IpAddress vip, Family outer) {
         boolean isV4 = vip.family() == Family.V4;
         record Device(String module, String name) {}
@@ -99,8 +99,8 @@ public record BackendDraft(
             commands.add("modprobe " + (outerIsV4 ? "fou" : "fou6"));
             commands.add("ip fou show | grep -qx \"" + port + " *\" || ip fou add " + port);
         }
-        if (isV4) { // the higher of this rp_filter and all/rp_filter applies, and loose mode (2) needs an address on
-            // the device
+        if (isV4) { // the kernel uses the higher of this rp_filter and all/rp_filter
+            // Loose mode (2) works only if the device has an address.
             commands.addAll(List.of(setting(device.name() + "/rp_filter", 2), address(vip, device.name())));
         }
         return commands;

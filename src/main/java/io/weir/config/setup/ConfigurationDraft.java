@@ -51,7 +51,7 @@ final class ConfigurationDraft {
                        :listen {%s%s :address "%s" :protocols [:%s]}%s
                        :default-target [%s]}""".formatted(
                             name(request, vip),
-                            // The interfaces of peers may have other names.
+                            // With a peer, omit detected interfaces, because the peer's may have other names.
                             request.peer().isPresent() && request.clients().isEmpty()
                                     ? ""
                                     : ":interfaces [\"" + place.clients().get(vip) + "\"] ",
@@ -92,7 +92,7 @@ final class ConfigurationDraft {
         return named.isEmpty() ? usual : named;
     }
 
-    /** With BGP each node has source addresses of its own, so they are in the settings and not in the proxies. */
+    /** The source address setting for BGP. It is not in the proxies, because each node has its own addresses. */
     static String ownSources(SetupRequest request, InterfacePlacement place) {
         return sourcesKey(
                 "\n  ",
@@ -114,8 +114,8 @@ final class ConfigurationDraft {
     }
 
     /**
-     * Names the proxy of a VIP. The first VIP gets the plain name, the first of the other family a suffix -v4 or -v6,
-     * and the rest a number.
+     * Names the proxy of a VIP. The first VIP gets the plain name. The first VIP of the other address family gets the
+     * suffix -v4 or -v6, and further VIPs get a number.
      */
     private static String name(SetupRequest request, IpAddress vip) {
         int position = request.vips().indexOf(vip);
@@ -157,7 +157,7 @@ final class ConfigurationDraft {
         return String.join("\n                    ", lines);
     }
 
-    /** A target may lack a port only if the listener has several. Its health check then uses the first one. */
+    /** A target needs no port if the listener has several. Its check then uses the listener's first port. */
     private static String port(Endpoint target, SetupRequest request) {
         if (target.hasPort()) {
             return " :port " + target.port();
@@ -178,7 +178,7 @@ final class ConfigurationDraft {
                   :health-check-defaults {:type :tcp :interval-ms 2000 :timeout-ms 1000}""";
     }
 
-    /** The keys for keepalived or BIRD, whichever attracts the traffic of the VIPs. */
+    /** The keys for keepalived or BIRD, whichever directs the VIPs' traffic to this host. */
     private static String vipKeys(SetupRequest request) {
         if (request.isPair()) {
             return "\n  ;; Where keepalived says which node has the VIPs: its vrrp_notify_fifo.\n  :vrrp-notify-fifo \"/run/weir/vrrp\"";

@@ -101,7 +101,7 @@ record InterfacePlacement(
                 towardsTargets);
     }
 
-    /** All load balancers, in the same order on each. */
+    /** The addresses of all load balancers, sorted so that every host computes the same order. */
     List<IpAddress> nodes(SetupRequest request) {
         return Stream.concat(own.stream(), request.peers().stream()).sorted().toList();
     }
@@ -276,10 +276,7 @@ record InterfacePlacement(
         }
     }
 
-    /**
-     * Finds the interface for a gateway address. A link-local gateway fits every interface, so it gets that of the
-     * backends.
-     */
+    /** Finds the interface for a gateway address. A link-local gateway is placed on the backends' interface. */
     private static Held beside(IpAddress gateway, SetupRequest request, Network network) {
         if (gateway.isLinkLocal()) {
             return request.targets().stream()

@@ -104,10 +104,7 @@ final class KeepalivedDraft {
         return word.isEmpty() ? "weir" : word;
     }
 
-    /**
-     * Derives the virtual router id from an address, so that both hosts agree and other pairs in the network rarely
-     * collide.
-     */
+    /** Derives the virtual router ID from an address, so that both hosts get the same ID and other pairs rarely do. */
     private static int number(IpAddress address) {
         int last = address.bytes()[address.bytes().length - 1] & 0xff;
         return last == 0 ? 1 : last;

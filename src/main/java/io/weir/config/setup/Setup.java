@@ -44,7 +44,7 @@ public final class Setup {
         return ConfigurationDraft.of(request, place, isShared, options(place.nodes(request)));
     }
 
-    /** Adapts a peer's configuration file to this host. Only the host-specific source addresses differ. */
+    /** Adapts a peer's configuration file to this host, by replacing the host-specific source addresses. */
     public String configuration(String ofPeer) {
         String own = ConfigurationDraft.ownSources(request, place).strip();
         return own.isEmpty() ? ofPeer : ofPeer.replaceFirst(":source-addresses \\[[^]]*]", own);
@@ -76,8 +76,8 @@ public final class Setup {
     }
 
     /**
-     * The VIPs and source addresses that the service must add to this host at each start, as {@code ADDRESS/BITS dev INTERFACE}. They
-     * are in one of its networks, and nothing else configures them.
+     * The VIPs and source addresses that the service must add to this host at each start, as {@code ADDRESS/BITS dev
+     * INTERFACE}. These are the addresses in the host's own networks that nothing else configures.
      *
      * @param added the addresses that the service already adds because of an earlier setup
      */
@@ -89,7 +89,10 @@ public final class Setup {
                 .toList();
     }
 
-    /** The missing addresses outside this host's networks. The host needs them only if they are not routed to it. */
+    /**
+     * The VIPs and source addresses that this host lacks and that are outside its networks. They must be added unless
+     * they are routed to the host.
+     */
     public List<String> missingAddresses() {
         return ownAddresses()
                 .filter(address -> !isOnLink(address.getKey()) && !isHeld(address.getKey()))

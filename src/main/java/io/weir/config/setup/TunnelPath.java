@@ -25,12 +25,13 @@ import java.util.stream.Stream;
  */
 public record TunnelPath(List<Cidr> senders, int mtu) {
 
-    /** The upper limit, because a larger MTU on this host's link does not prove that the whole path supports it. */
+    /** The highest MTU assumed for the path. A larger MTU on this host's link may not hold for the whole path. */
     private static final int ETHERNET_MTU = 1500;
 
     /**
-     * The path as seen from this host. Other nodes are assumed to be seeds, or in the networks of this host's interfaces towards the
-     * targets. If the route to a target is not known, as for a host name, the networks of all interfaces are used.
+     * The path as seen from this host. The other nodes are assumed to send from a seed address, or from a network of
+     * the interfaces that lead to the targets. If the route to a target is not known, as for a host name, the networks
+     * of all interfaces are used.
      */
     public static TunnelPath fromThisHost(Proxy proxy, Settings settings) {
         List<Cidr> senders = new ArrayList<>();
@@ -72,7 +73,7 @@ public record TunnelPath(List<Cidr> senders, int mtu) {
         return links;
     }
 
-    /** Connecting a datagram socket looks the route up and sends nothing. */
+    /** Finds the source address for a target by connecting a datagram socket, which sends nothing. */
     private static Optional<IpAddress> sourceTowards(Destination target) {
         if (!(target instanceof Destination.Fixed fixed)) {
             return Optional.empty();

@@ -9,11 +9,12 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The nftables rules of a server at the end of a tunnel. A tunnel device unpacks packets from any sender, whatever their inner addresses
- * (CVE-2020-10136), so only the nodes may reach it. The server also offers an MSS that leaves room for the outer header, because many
- * clients never get the ICMP error for a packet that is too big.
+ * The nftables rules of a server at the end of a tunnel. A tunnel device unpacks packets from any sender, whatever
+ * their inner addresses (CVE-2020-10136), so only the nodes may reach it. The server also offers an MSS that leaves
+ * room for the outer header, because many clients never get the ICMP error for a packet that is too big.
  *
- * <p>All proxies of a server share its tunnel devices, and therefore one table. Each proxy has its own chains there, which a second run replaces.
+ * <p>All proxies of a server share its tunnel devices, and therefore one table. Each proxy has its own chains in that
+ * table; running the commands again replaces them.
  */
 final class TunnelRules {
 
@@ -25,7 +26,7 @@ final class TunnelRules {
 
     private TunnelRules() {}
 
-    /** The commands have no single quote, dollar sign or backslash, because the systemd unit quotes them. */
+    /** The nft commands. The systemd unit quotes them, so they must have no single quote, $ or backslash. */
     static List<String> commands(BackendDraft draft) {
         String own = "from_" + draft.proxy();
         List<String> commands = new ArrayList<>(List.of(
@@ -42,8 +43,8 @@ final class TunnelRules {
         int guePort = draft.directReturn().guePort();
         for (Family outer : draft.tunnels()) {
             for (Family inner : Family.values()) {
-                // An IPv6 tunnel device accepts both inner families. Over IPv4 each family has its own device,
-                // and the one that this proxy does not use may serve another purpose.
+                // An IPv6 tunnel device accepts both inner families, so filter both. Over IPv4 each inner family has
+                // its own device, so leave the unused one alone: it may serve another purpose.
                 if (outer == Family.V6 || draft.vips().stream().anyMatch(vip -> vip.family() == inner)) {
                     int protocol = inner == Family.V4 ? IPV4_IN_IP : IPV6_IN_IP;
                     commands.add(onlyFromSenders(outer, "protocol_" + protocol, "meta l4proto " + protocol));

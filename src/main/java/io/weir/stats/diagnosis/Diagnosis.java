@@ -92,8 +92,8 @@ public record Diagnosis(
     public Explanation explain(Question question, Function<NodeId, String> nameOf) {
         Snapshot snapshot = snapshots.get();
         int routeInterface = inspection.interfaceTo(question.client()).orElse(0);
-        // A listener without an address is bound to an interface. The client most likely arrives on the interface of
-        // the route back to it.
+        // A listener without an address matches by interface, so assume that the client arrives on the interface of the
+        // route back to the client.
         List<HookStatus> hooks = snapshot.hooks().stream()
                 .filter(hook -> hook.attached().isPresent())
                 .sorted(Comparator.comparing((HookStatus hook) -> hook.index() != routeInterface)

@@ -113,8 +113,8 @@ final class Explainer {
     }
 
     /**
-     * Without a client port, the prediction covers only one of several possible targets, so a problem with that target
-     * is not a refusal.
+     * Whether the connection is refused. Without a client port the prediction covers only one of several possible
+     * targets, so a problem with that target does not count.
      */
     private boolean isRefused() {
         boolean isOneOfSeveral = prediction.slots().size() > 1

@@ -20,7 +20,7 @@ public interface Inspection {
     /** Starts capturing the matching packets. Returns empty while another trace is running. */
     Optional<Trace> trace(Filter filter);
 
-    /** @param proxy the proxy's number */
+    /** @param proxy the proxy's ID */
     record Filter(Optional<Cidr> client, Optional<Integer> proxy, Optional<Endpoint> target) {}
 
     /** A running trace. It ends when it is closed, or a few seconds after it was last read. */

@@ -11,7 +11,7 @@ import java.util.Optional;
 /**
  * What the data path would do with a connection.
  *
- * @param proxy the proxy's number; empty if no listener matches
+ * @param proxy the proxy's ID; empty if no listener matches
  * @param target the target; empty if none was chosen
  * @param reason the reason code if the connection is refused or needs the kernel's help
  * @param isRefused whether that reason keeps the connection from reaching its target

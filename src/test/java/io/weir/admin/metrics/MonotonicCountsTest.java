@@ -33,7 +33,7 @@ class MonotonicCountsTest {
     }
 
     @Test
-    void a_key_that_returns_in_another_slot_continues_from_its_previous_value() {
+    void a_counter_that_is_added_again_in_another_slot_continues_from_its_previous_value() {
         settle(Map.of(1, row(5, 50)));
         assertThat(counts.settle(Map.of())).isEmpty();
         assertThat(counts.settle(Map.of("other", Map.of(1, row(9, 9)))).get("other"))

@@ -136,7 +136,7 @@ class ClusterApiTest {
     }
 
     @Test
-    void a_sync_names_the_peers_that_are_still_behind() {
+    void a_sync_reports_the_peers_that_are_not_yet_synchronized() {
         rig.cluster.join();
         JsonNode done = Rig.json(rig.post("/api/v1/cluster/sync", ""));
         assertThat(done.path("success").asBoolean()).isTrue();

@@ -261,7 +261,7 @@ class EventsTest {
     }
 
     @Test
-    void bulk_route_changes_precede_their_weight_event_and_evict_no_other_recent_event() throws IOException {
+    void bulk_route_events_arrive_before_the_weight_event_and_do_not_evict_other_events() throws IOException {
         force(false);
         Await.until(
                 "it is remembered",

@@ -86,7 +86,7 @@ class AuthenticatorTest {
     }
 
     @Test
-    void with_a_key_remote_callers_need_it_except_for_the_probes() {
+    void remote_callers_need_the_configured_key_except_for_liveness_and_readiness() {
         assertThat(answer(callers(Optional.of(KEY)), Access.ANYONE, caller(NEIGHBOUR)))
                 .isEqualTo("ANYONE");
         assertThat(answer(callers(Optional.of(KEY)), Access.READ, caller(NEIGHBOUR)))

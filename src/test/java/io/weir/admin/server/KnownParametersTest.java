@@ -146,7 +146,7 @@ class KnownParametersTest {
                                 .collect(Collectors.joining(" or ")));
     }
 
-    /** Requests that Java's client refuses to send, but curl does not. */
+    /** Sends requests that curl allows but Java's HTTP client refuses to send. */
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',

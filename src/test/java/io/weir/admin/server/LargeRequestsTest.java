@@ -29,7 +29,10 @@ class LargeRequestsTest {
         assertThat(routes.get(1999).path("sni-hostname").asText()).isEqualTo("n1999.example");
     }
 
-    /** Sends the body twice. It takes the whole heap share, so the second request shows that the first released it. */
+    /**
+     * Sends the body twice. Each request reserves the whole heap budget, so the second shows that the first released
+     * it.
+     */
     @Test
     void a_body_with_too_many_values_is_refused_with_the_limit() {
         for (int i = 0; i < 2; i++) {

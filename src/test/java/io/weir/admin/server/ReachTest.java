@@ -141,8 +141,8 @@ class ReachTest {
     }
 
     /**
-     * The operations of the Java API. Methods of the same name only differ in their defaults. Methods that return a part of the
-     * API are not operations.
+     * The operations of the Java API. Overloads count once, because they differ only in their defaults. Accessors for
+     * parts of the API do not count.
      */
     private static Set<String> operations() {
         return API.stream()

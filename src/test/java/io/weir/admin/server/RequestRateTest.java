@@ -20,7 +20,7 @@ class RequestRateTest {
     }
 
     @Test
-    void a_burst_of_one_second_is_allowed_and_then_refills_over_time() {
+    void one_second_of_requests_is_allowed_as_a_burst_and_the_bucket_then_refills() {
         assertThat(allowed(Duration.ZERO, 9_000)).isEqualTo(5_000);
         assertThat(rate.allows(0)).isFalse();
         assertThat(allowed(Duration.ofMillis(100), 9_000)).isEqualTo(500);

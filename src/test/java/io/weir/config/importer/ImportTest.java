@@ -160,7 +160,7 @@ class ImportTest {
             N include deny.d/*.conf; => may keep clients out
             V blklst_group_name bad => unknown
             """)
-    void an_unsupported_directive_is_reported_with_its_line_in_the_remarks_and_the_file(String input, String cause)
+    void unsupported_directives_are_reported_in_the_remarks_and_the_generated_file(String input, String cause)
             throws Exception {
         Import imported = imported(input);
 
@@ -306,7 +306,7 @@ class ImportTest {
     }
 
     @Test
-    void a_virtual_server_that_is_not_carried_over_stays_with_keepalived() throws Exception {
+    void a_virtual_server_that_is_not_imported_stays_with_keepalived() throws Exception {
         String text = imported("- vrrp_instance one {¶}¶virtual_server 192.0.2.80 80 {¶real_server 10.0.0.1 80¶}"
                         + "¶virtual_server 192.0.2.80 99 {¶protocol SCTP¶real_server 10.0.0.1 99¶}")
                 .keepalived()

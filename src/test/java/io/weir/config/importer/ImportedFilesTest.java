@@ -112,7 +112,7 @@ class ImportedFilesTest {
         });
     }
 
-    /** The programs take the first rule that matches, and Weir the most specific prefix. */
+    /** The original programs use the first matching rule, whereas Weir uses the most specific prefix. */
     @Test
     void random_access_rules_admit_the_same_clients_after_import() {
         Seed.times(800, random -> {

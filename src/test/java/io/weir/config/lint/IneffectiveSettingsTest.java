@@ -60,7 +60,7 @@ final class IneffectiveSettingsTest {
     }
 
     @Test
-    void a_target_check_while_checks_are_disabled_causes_one_warning_per_group() {
+    void target_checks_cause_one_warning_per_group_if_health_checks_are_disabled() {
         String why =
                 "this check is never made: write :health-check-enabled true under :settings, or give the proxy a :health-check";
 
@@ -101,7 +101,7 @@ final class IneffectiveSettingsTest {
                 "{:circuit-breaker {:min-requests 5}} | settings.circuit-breaker: does nothing without :enabled true",
                 "{:health-check-defaults {:type :http}} | settings.health-check-defaults: a check by these is never made: write :health-check-enabled true under :settings, or give the proxy a :health-check",
             })
-    void a_section_without_enabled_causes_a_warning(String settings, String warning) {
+    void a_section_without_the_enabled_key_causes_a_warning(String settings, String warning) {
         assertThat(ConfigFile.read("{:proxies []\n :settings " + settings + "}", "web.edn")
                         .warnings())
                 .containsExactly("web.edn:2: " + warning);

@@ -121,7 +121,7 @@ class SetupTest {
     }
 
     @Test
-    void a_pair_in_full_nat_needs_no_gateway_and_takes_its_VIP_as_the_source() throws IOException {
+    void a_full_nat_pair_needs_no_gateway_and_uses_its_VIP_as_source_address() throws IOException {
         Setup setup = Setup.of(fullNatPair("192.0.2.21:8443"), new FirstHost());
 
         assertThat(read(setup).proxies().getFirst().option(ProxyOption.MODE)).isEqualTo(Mode.FULL_NAT);
@@ -199,7 +199,7 @@ class SetupTest {
     }
 
     @Test
-    void a_BGP_setup_has_all_nodes_as_seeds_its_own_source_address_and_no_keepalived() throws IOException {
+    void a_BGP_setup_lists_all_nodes_as_seeds_and_uses_its_own_source_address_without_keepalived() throws IOException {
         Setup setup = routed(Mode.FULL_NAT, "203.0.113.80", "192.0.2.1");
         Desired desired = read(setup);
 
@@ -230,7 +230,7 @@ class SetupTest {
     }
 
     @Test
-    void hairpin_is_written_where_backends_are_on_the_clients_link() {
+    void hairpin_is_enabled_if_backends_share_a_link_with_clients() {
         assertThat(Setup.of(single(Protocol.TCP, List.of("80"), "192.0.2.10", "192.0.2.21:80"), new FirstHost())
                         .configuration())
                 .contains(":hairpin true");
@@ -345,7 +345,7 @@ class SetupTest {
     }
 
     @Test
-    void unicast_needs_a_peer_of_the_family_of_a_VIP() {
+    void unicast_needs_a_peer_with_the_same_address_family_as_a_VIP() {
         assertThatThrownBy(() -> Setup.of(unicast("192.0.2.10", null), new FirstHost()))
                 .hasMessageContaining("--unicast is for a pair");
         assertThatThrownBy(() -> Setup.of(unicast("2001:db8::10", "10.0.0.252"), new FirstHost()))
