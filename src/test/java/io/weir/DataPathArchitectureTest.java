@@ -19,10 +19,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** The folders of {@code bpf/}, and which others each may use. */
+/** Tests the dependencies between the folders of {@code bpf/}. */
 final class DataPathArchitectureTest {
 
-    /** A file may include those of its own layer and of the layers before it. */
+    /** The layers, lowest first. A file may include only headers of its own layer and of earlier layers. */
     private static final List<String> LAYERS = List.of(
             "abi/.*",
             "hook/(hook|step)\\.h",
@@ -43,7 +43,10 @@ final class DataPathArchitectureTest {
     private static final Pattern INCLUDE = Pattern.compile("#include \"(.+)\"");
     private static final Pattern FUNCTION = Pattern.compile("(?m)^(?:static|__noinline) [^(]*\\b(\\w+)\\(");
     private static final Pattern CALL = Pattern.compile("(\\w+)\\(");
-    /** The fast path also builds a word, but only as the key of a lookup. */
+    /**
+     * Matches code that writes a flow's state. It excludes {@code key.word}, where the fast path builds a state word
+     * only as a lookup key.
+     */
     private static final Pattern STATE_WRITE =
             Pattern.compile("((?:\\.|->)state\\s+=\\s[^;]*|(?<!key\\.word = )word_with\\([^;]*)");
 
@@ -120,7 +123,10 @@ final class DataPathArchitectureTest {
         assertThat(derived).isEmpty();
     }
 
-    /** A header need not call its own functions, and those of {@code hook/hook.h} are defined later. */
+    /**
+     * Compiles each header on its own. Two warnings are off, because a header need not call its own functions, and the
+     * functions that {@code hook/hook.h} declares are defined elsewhere.
+     */
     private static void compile(List<String> headers, String hook) {
         List<String> words = new ArrayList<>(List.of(Clang.compiler(), hook, "-target", "bpf", "-fsyntax-only"));
         words.addAll(List.of("-Wall", "-Wextra", "-Werror", "-Wno-unused-function", "-Wno-undefined-internal"));

@@ -33,7 +33,7 @@ class LauncherBuildTest {
         assertThat(bash(script, directory)).isEqualTo("same\n1\n");
     }
 
-    /** The scripts in src/test/kernels use these functions to compile the BPF programs. */
+    /** The scripts in src/test/kernels call the launcher's functions to compile the BPF programs. */
     @Test
     void the_launcher_defines_the_functions_that_the_kernel_test_scripts_call(@TempDir Path directory)
             throws Exception {
@@ -73,7 +73,7 @@ class LauncherBuildTest {
     }
 
     @Test
-    void build_output_under_sudo_belongs_to_the_trees_owner_even_after_a_failure(@TempDir Path directory)
+    void build_output_under_sudo_belongs_to_the_checkout_owner_even_after_a_failure(@TempDir Path directory)
             throws Exception {
         assumeTrue(LauncherTest.isRoot(), "only root can give files to others");
         String script = """
@@ -86,7 +86,8 @@ class LauncherBuildTest {
     }
 
     @Test
-    void the_package_timestamp_is_the_commit_time_even_in_another_users_tree(@TempDir Path directory) throws Exception {
+    void the_package_timestamp_is_the_commit_time_even_in_another_users_checkout(@TempDir Path directory)
+            throws Exception {
         assumeTrue(LauncherTest.isRoot(), "only root can give files to others");
         String script = COMMIT + """
                 unset SUDO_UID; export HOME=$1
@@ -98,7 +99,8 @@ class LauncherBuildTest {
     }
 
     @Test
-    void a_tree_inside_an_unrelated_repository_uses_its_own_file_time(@TempDir Path directory) throws Exception {
+    void a_source_tree_inside_an_unrelated_repository_takes_its_timestamp_from_its_files(@TempDir Path directory)
+            throws Exception {
         String script = COMMIT + """
                 ROOT=$1/other/weir; commit $1/other; mkdir $ROOT
                 touch -d @1600000000 $ROOT/pom.xml
@@ -128,7 +130,7 @@ class LauncherBuildTest {
                 find $1/root ! -perm -o=r
                 """;
         assertThat(bash(script, directory))
-                .isEqualTo(
-                        "Maintainer: A/B & C <a@example.org>\nInstalled-Size: 8\n"); // KiB: files 2 + 1, directories 5
+                .isEqualTo("Maintainer: A/B & C <a@example.org>\nInstalled-Size: 8\n"); // 3 KiB of files and 5 KiB of
+        // directories
     }
 }

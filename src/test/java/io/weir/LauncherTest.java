@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The messages of the source tree's launcher before it builds anything. */
+/** Tests the checks that the launcher script makes before it builds anything. */
 class LauncherTest {
 
     record Ended(int status, String output) {}
@@ -176,7 +176,7 @@ class LauncherTest {
     }
 
     @Test
-    void each_linter_gets_its_files_by_name_or_first_line(@TempDir Path tree) throws Exception {
+    void files_are_assigned_to_linters_by_name_or_first_line(@TempDir Path tree) throws Exception {
         assertThat(lint(tree, "").output().lines())
                 .containsExactly("shellcheck --external-sources tool a.sh", "biome lint --error-on-warnings page.js");
     }
@@ -190,7 +190,7 @@ class LauncherTest {
         }
     }
 
-    /** Lints a tree with fake linters that print their arguments. */
+    /** Lints a source tree with fake linters that print their arguments. */
     private static Ended lint(Path tree, String replacement) throws Exception {
         String script = """
                 set -e
@@ -210,7 +210,7 @@ class LauncherTest {
         return run(List.of("bash", "-c", script, "bash", tree.toString(), replacement));
     }
 
-    /** Runs the launcher's check of a small tree, after a change to it. */
+    /** Applies a change to a small source tree, then runs the launcher's check of that tree. */
     private static Ended checkTree(Path tree, String change) throws Exception {
         String script = """
                 set -euo pipefail
@@ -237,7 +237,7 @@ class LauncherTest {
                 "chown 65534 $ROOT                     | weir belongs to nobody",
                 "chmod 777 $1                          | belongs to root and has the mode 777"
             })
-    void root_refuses_a_tree_that_other_users_can_modify(String change, String said, @TempDir Path tree)
+    void root_refuses_a_source_tree_that_other_users_can_modify(String change, String said, @TempDir Path tree)
             throws Exception {
         assumeTrue(isRoot(), "only root can give files to others");
         Ended ended = checkTree(tree, change);
@@ -249,7 +249,7 @@ class LauncherTest {
     }
 
     @Test
-    void root_accepts_a_tree_owned_by_root_or_by_the_sudo_user(@TempDir Path tree) throws Exception {
+    void root_accepts_a_source_tree_owned_by_root_or_by_the_sudo_user(@TempDir Path tree) throws Exception {
         assumeTrue(isRoot(), "only root can give files to others");
         assertThat(checkTree(tree, "").output()).isEqualTo("built\n");
         String sudo = "chown -R 1000:1000 $ROOT; chmod -R g+w $ROOT; SUDO_UID=1000 SUDO_GID=1000";
@@ -257,17 +257,17 @@ class LauncherTest {
     }
 
     @Test
-    void root_accepts_any_tree_inside_a_root_only_directory(@TempDir Path tree) throws Exception {
+    void root_accepts_any_source_tree_inside_a_root_only_directory(@TempDir Path tree) throws Exception {
         assumeTrue(isRoot(), "only root can give files to others");
         assertThat(checkTree(tree, "chown -R 1000:1000 $ROOT; chmod 700 $1").output())
                 .isEqualTo("built\n");
     }
 
-    /** The tree has only the launcher, so "No such file" shows that the ownership check passed. */
+    /** The source tree contains only the launcher, so "No such file" shows that the ownership check passed. */
     @ParameterizedTest
     @CsvSource({"CI=true, No such file", "CI=, root does not run what others may change"})
-    void root_runs_the_tree_of_any_owner_in_the_container_of_a_ci_runner(
-            String variable, String said, @TempDir Path tree) throws Exception {
+    void root_accepts_a_source_tree_of_any_owner_in_a_ci_container(String variable, String said, @TempDir Path tree)
+            throws Exception {
         assumeTrue(isRoot(), "only root can give files to others");
         String script = "chmod 755 $1; mkdir $1/bpf $1/src; touch $1/pom.xml; cp weir $1/weir; chown -R 1000:1000 $1/*;"
                 + " env -u SUDO_UID " + variable + " $1/weir build 2>&1";
@@ -289,11 +289,11 @@ class LauncherTest {
     }
 
     @Test
-    void an_unknown_option_of_test_is_named() throws Exception {
+    void the_test_command_reports_an_unknown_option_by_name() throws Exception {
         assertThat(run(List.of("./weir", "test", "--sed", "1")).output()).contains("unknown option '--sed'");
     }
 
-    /** Runs a command in the directory of this tree. */
+    /** Runs a command in the root directory of this checkout. */
     static Ended run(List<String> command) throws IOException, InterruptedException {
         Process process = new ProcessBuilder(command)
                 .directory(Path.of("").toAbsolutePath().toFile())

@@ -63,7 +63,7 @@ class MaintainerScriptsTest {
                         .replaceAll("(?<![\\w.])/(run|sys|etc|var|usr)/", host + "/$1/"));
         ProcessBuilder builder = new ProcessBuilder("sh", file.toString());
         builder.command().addAll(List.of(arguments));
-        builder.environment().clear(); // the commands above read names such as WEIR, which a developer may have set
+        builder.environment().clear(); // the stub commands read variables such as WEIR, which a developer may have set
         builder.environment().putAll(environment);
         builder.environment().put("CALLS", calls.toString());
         builder.environment().put("PATH", host.resolve("bin") + ":/usr/bin:/bin");
@@ -87,7 +87,7 @@ class MaintainerScriptsTest {
         "failed,   false, deb-systemd-invoke restart weir.service",
         "active,   false, deb-systemd-invoke restart weir.service",
     })
-    void an_upgrade_leaves_a_service_stopped_that_the_operator_has_stopped(
+    void an_upgrade_does_not_start_a_service_that_the_operator_has_stopped(
             String state, boolean wasRemoved, String expected) throws Exception {
         if (wasRemoved) {
             Files.createFile(host.resolve("var/lib/systemd/deb-systemd-helper-masked/weir.service"));
@@ -135,7 +135,8 @@ class MaintainerScriptsTest {
 
     @ParameterizedTest
     @CsvSource({"/opt/weir/weir, false", "/usr/bin/weir, true"})
-    void a_unit_that_runs_another_weir_is_named_and_left_alone(String program, boolean starts) throws Exception {
+    void a_unit_that_runs_another_weir_installation_is_reported_and_left_alone(String program, boolean starts)
+            throws Exception {
         Path unit = Files.createDirectories(host.resolve("etc/systemd/system")).resolve("weir.service");
         Files.writeString(unit, "[Service]\nExecStart=" + host + program + " run\n");
         assertThat(run("postinst", Map.of("STATE", "active"), "configure")).isZero();

@@ -31,7 +31,7 @@ final class ManualTest {
     }
 
     @Test
-    void each_link_leads_to_a_file_and_to_a_heading_of_it() throws IOException {
+    void each_link_points_to_an_existing_file_and_heading() throws IOException {
         List<String> broken = pages().flatMap(page -> LINK.matcher(text(page))
                         .results()
                         .filter(link -> !link.group(1).startsWith("https:"))
@@ -50,7 +50,7 @@ final class ManualTest {
     }
 
     @Test
-    void the_files_that_the_architecture_names_exist() throws IOException {
+    void all_files_mentioned_in_the_architecture_page_exist() throws IOException {
         String architecture = text(Path.of("docs/architecture.md")) + text(Path.of("docs/data-path.md"));
         List<Path> files = Stream.concat(
                         CLASS.matcher(architecture)
@@ -63,7 +63,7 @@ final class ManualTest {
                 .allSatisfy(file -> assertThat(file).isRegularFile());
     }
 
-    /** {@code src/test/machines/guides.sh} runs their commands. */
+    /** {@code src/test/machines/guides.sh} runs the commands in these guides. */
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -88,7 +88,7 @@ final class ManualTest {
     }
 
     @Test
-    void a_page_that_a_message_cites_exists() throws IOException {
+    void all_manual_pages_cited_in_messages_exist() throws IOException {
         try (Stream<Path> files = Files.walk(Path.of("src/main/java"))) {
             assertThat(files.filter(Files::isRegularFile)
                             .flatMap(file -> Pattern.compile("docs/[a-z-]+\\.md")

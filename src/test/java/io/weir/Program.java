@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** The program in its own process, as an operator starts it. */
+/** Runs Weir in a separate process, as an operator would. */
 final class Program implements AutoCloseable {
 
     /** A generous timeout: even on a busy machine, only a hung process reaches it. */
@@ -88,7 +88,7 @@ final class Program implements AutoCloseable {
                 }
             }
         } catch (IOException closed) {
-            // killed
+            // the process was killed, so there is no more output
         }
     }
 }

@@ -93,7 +93,7 @@ class ProgramLabTest {
         execute("ip -n " + NAMESPACE + " link set back up");
         execute("ip -n " + NAMESPACE + " link set behind up");
         execute("ip -n " + NAMESPACE + " addr add 10.0.0.254/24 dev back");
-        execute("ip -n " + NAMESPACE + " addr add 192.0.2.80/32 dev front"); // a missing VIP is a warning after 3 s
+        execute("ip -n " + NAMESPACE + " addr add 192.0.2.80/32 dev front"); // avoids a missing-VIP warning
         String file = config("front", ":protect-targets true");
         Path other = Path.of(PINS + "-other");
         Path second = directory.resolve("second.edn");
@@ -142,7 +142,9 @@ class ProgramLabTest {
         }
     }
 
-    /** Flags imply the default pin path, so the test mounts private file systems there and on /run/weir. */
+    /**
+     * Without a file, Weir uses the default pin path, so the test mounts private file systems there and on /run/weir.
+     */
     @Test
     void flags_run_one_proxy_without_a_file() throws Exception {
         List<String> apart = List.of(

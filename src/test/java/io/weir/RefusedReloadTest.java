@@ -81,7 +81,7 @@ class RefusedReloadTest extends ReloadFixture {
     }
 
     @Test
-    void a_name_without_an_address_is_accepted_only_as_long_as_it_is_optional() {
+    void an_unresolved_host_name_is_accepted_only_while_it_is_optional() {
         String named = """
                 {:name "named" :listen {:interfaces ["eth0"] :port 81}
                  :default-target {:host "nowhere.example" :port 80 :optional %s}}""";

@@ -144,7 +144,7 @@ class ReloadTest extends ReloadFixture {
 
         assertThat(admin().sent(web(Map.of()), false).changes()).isEmpty();
         assertThatThrownBy(() -> admin().sent(web(Map.of("access-log", Map.of("path", log.toString()))), false))
-                .isInstanceOf(HttpError.class) // which is answered with 422
+                .isInstanceOf(HttpError.class) // the admin API maps this error to 422
                 .hasMessageStartingWith("settings.access-log.path: names " + log)
                 .hasMessageContaining("weir reload");
         assertThat(admin().sent(web(Map.of("udp-timeout-sec", 20)), false).changes())

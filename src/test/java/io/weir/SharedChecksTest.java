@@ -40,7 +40,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Three nodes on loopback addresses, each with its own engine, checks and membership. Two of them check each target.
+ * Three nodes on loopback addresses, each with its own engine, checks and membership. Each target is checked by two of
+ * the three nodes.
  */
 class SharedChecksTest {
 

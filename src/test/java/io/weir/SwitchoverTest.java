@@ -133,7 +133,7 @@ class SwitchoverTest {
     }
 
     @Test
-    void an_nginx_that_may_serve_sites_keeps_running_and_stays_tracked() throws IOException {
+    void nginx_keeps_running_and_stays_tracked_if_it_may_also_serve_websites() throws IOException {
         write("keepalived/keepalived.conf", KEEPALIVED.replace("haproxy", "nginx"));
         Path nginx = write("nginx/nginx.conf", NGINX + "http { include sites-enabled/*; }\n");
 
@@ -144,7 +144,7 @@ class SwitchoverTest {
     }
 
     @Test
-    void the_seeds_name_both_hosts_and_never_a_vip() throws IOException {
+    void the_seed_list_contains_both_hosts_and_never_a_vip() throws IOException {
         switchOver("--peer", "192.0.2.252", "--shared");
         assertThat(etc.resolve("weir/weir.edn"))
                 .content()
@@ -179,7 +179,7 @@ class SwitchoverTest {
     }
 
     @Test
-    void setup_warns_of_the_risks_of_an_import_but_not_of_the_file_that_a_joining_host_receives() throws IOException {
+    void setup_warns_of_import_risks_except_on_a_joining_host() throws IOException {
         services = with(
                 "risksOnHost",
                 arguments -> ((Desired) arguments[0])

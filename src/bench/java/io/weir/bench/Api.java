@@ -70,7 +70,7 @@ final class Api implements Part {
     }
 
     /**
-     * Measures the cost of a packet that is counted under a reason, with and without clients that read the counters.
+     * Measures the cost of a packet that increments a reason counter, with and without clients reading the counters.
      */
     private static boolean beside(Site site, Site.Lane lane, WeirProcess weir, Effort effort, Consumer<Row> rows)
             throws IOException {

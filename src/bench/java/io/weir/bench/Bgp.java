@@ -49,7 +49,7 @@ final class Bgp implements Part {
                 rows.accept(replication(cluster, client, nodes));
             }
             for (int connections :
-                    // with many connections, the client itself may pause longer than the goal
+                    // also run with few connections, because with many the client's own pauses can exceed the goal
                     List.of(200, CONNECTIONS)) {
                 client.hold(connections);
                 cluster.awaitSync(all);

@@ -45,7 +45,7 @@ final class ChangeKinds {
      * A kind of change.
      *
      * @param change makes the change with number i
-     * @param seen reads the value in the data path that differs once the change is in force
+     * @param seen reads a data path value that changes when the change takes effect
      */
     record Kind<C>(String name, C change, Supplier<Object> seen) {}
 

@@ -9,8 +9,7 @@ import java.nio.file.Path;
 
 /**
  * One processor and the time it spends on our work. This includes the calling thread, to which the kernel charges the packets it
- * sends, and the processor's ksoftirqd, which takes over at a high load. So other load on the processor does not change the
- * result.
+ * sends, and the processor's ksoftirqd, which takes over at a high load. Other threads are not counted, so their load does not change the result.
  *
  * @param wall whether only the wall clock can be used, because a kernel with CONFIG_IRQ_TIME_ACCOUNTING does not charge packets
  *     to threads
@@ -28,7 +27,7 @@ record Core(int number, Path softirqs, boolean wall) {
         return new Core(number, Path.of("/proc", process, "schedstat"), apart);
     }
 
-    /** Pins the calling platform thread to this processor, and with it the work for the packets that it sends. */
+    /** Pins the calling platform thread to this processor. The kernel then also processes its packets there. */
     void pin() throws IOException {
         String thread = Path.of("/proc/thread-self").toRealPath().getFileName().toString();
         Run.command("taskset", "-cp", Integer.toString(number), thread);

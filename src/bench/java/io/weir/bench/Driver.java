@@ -27,8 +27,9 @@ final class Driver implements AutoCloseable {
     }
 
     /**
-     * The number of flows that complete a step before the next step starts. Each run uses one interface and has a fixed
-     * cost of milliseconds, so the number should be high, but low enough that flow table buckets rarely overflow.
+     * The number of flows that complete a step before the next step starts. It should be high, because each step is a
+     * separate run on one interface with a fixed cost of milliseconds. It must be low enough that flow table buckets
+     * rarely overflow.
      */
     private static final int TOGETHER = 2048;
 
@@ -131,7 +132,10 @@ final class Driver implements AutoCloseable {
         return result.nanos();
     }
 
-    /** A reply that alternates with its request arrives on the clients' interface, and so it also leaves there. */
+    /**
+     * Also accepts XDP_TX in place of XDP_REDIRECT: a reply that alternates with its request is injected on the
+     * clients' interface, so it leaves on the interface where it arrived.
+     */
     private static boolean isAsWanted(int action, int wanted) {
         return action == wanted || (wanted == XDP_REDIRECT && action == XDP_TX);
     }

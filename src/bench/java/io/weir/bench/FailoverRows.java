@@ -40,8 +40,7 @@ final class FailoverRows {
         }
 
         /**
-         * An event while routers spread packets over all nodes. The answer of a handshake can return through another node than
-         * the SYN.
+         * An event while routers spread packets over all nodes, so that a SYN and its SYN-ACK can pass different nodes.
          */
         static Scene allWays(String words) {
             return new Scene(words, Double.NaN, Double.NaN);

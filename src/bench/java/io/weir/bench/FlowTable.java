@@ -71,12 +71,12 @@ final class FlowTable implements AutoCloseable {
         }
     }
 
-    /** The next hop that added flows have to their clients. */
+    /** The next hop towards the clients, which is stored in each added flow. */
     MemorySegment clientHop() {
         return walk.inner("hop", 0).memory();
     }
 
-    /** Writes what all flows have in common, and the client of flow 0. */
+    /** Writes the fields that all flows share, and the client address of flow 0. */
     private MemorySegment describe(Addresses net, int protocol) {
         MemorySegment entry = walk.inner("first", 0).memory().fill((byte) 0);
         MemorySegment flow = entry.asSlice(0, FlowAbi.Flow.LAYOUT.size());

@@ -126,7 +126,10 @@ final class Forwarding implements Part {
             }
         }
 
-        /** One address has too few ports for all flows to one target, so nftables spreads them over four of its ports. */
+        /**
+         * Sets up masquerading. One source address has too few ports for all flows to one target port, so nftables
+         * spreads the flows over four target ports.
+         */
         void masquerade() throws Exception {
             router.in(Router.BALANCER, """
                     nft -f - <<RULES

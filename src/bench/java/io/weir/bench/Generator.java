@@ -12,15 +12,12 @@ import java.lang.foreign.ValueLayout;
 /** The BPF programs that generate, pass on and count frames (generator.bpf.c). */
 final class Generator implements AutoCloseable {
 
-    /** The size of the UDP frames; 64 bytes on a wire, which adds a checksum. */
+    /** The size of the UDP frames. On a wire, the frame check sequence makes it 64 bytes. */
     static final int FRAME_BYTES = 60;
 
     private static final int CHUNK = 1 << 14;
 
-    /**
-     * The limit in wall-clock seconds for one second of CPU time, which takes longer if other processes use the
-     * processor.
-     */
+    /** The wall-clock seconds allowed per second of CPU time, because other processes may share the processor. */
     private static final int PATIENCE = 6;
 
     private final BenchObject object = BenchObject.load("generator", "generate", "sink", "redirect", "pass");

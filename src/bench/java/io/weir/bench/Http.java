@@ -246,7 +246,7 @@ final class Http implements Part {
         return Row.of(name, unit, values);
     }
 
-    /** With offloads, veth passes packets without checksums to XDP, so the TC mode is measured. */
+    /** Measures one stream in TC mode, because with offloads a veth passes packets to XDP without checksums. */
     private static void bulk(Site site, Map<String, Contender> contenders, Effort effort, Consumer<Row> rows) {
         rows.accept(bulk(site, contenders, effort, "one stream, offloads off"));
         Map<String, Contender> suited = new LinkedHashMap<>(contenders);

@@ -39,12 +39,12 @@ final class LargeConfig {
                 .collect(Collectors.joining("\n", "[", "]"));
     }
 
-    /** A proxy whose only target differs by seed. */
+    /** A proxy with one target, which depends on the seed. */
     static String small(int number, int seed) {
         return proxy(name(number), address(number), target(seed), "");
     }
 
-    /** A thousand proxies of two targets each, all of whose weights differ by seed. */
+    /** A thousand proxies with two targets each. All weights depend on the seed. */
     static String pairs(int seed) {
         int share = 20 + seed % 60;
         String pair = "[{:ip \"172.20.%d.%d\" :port 8080 :weight " + share

@@ -20,7 +20,7 @@ final class ManyConnections implements Part {
 
     private static final String WEIR = "weir";
 
-    /** The goals are for this many connections, and grow with more. */
+    /** The number of connections that the goals apply to. With more connections, the goals scale up. */
     private static final int MILLION = 1_000_000;
 
     private static final Addresses OTHER_CLIENTS = new Addresses(

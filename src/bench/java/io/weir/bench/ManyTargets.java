@@ -20,7 +20,10 @@ final class ManyTargets implements Part {
     private static final int GROUP = 10;
     private static final String SCRAPE = "curl -sf http://127.0.0.1:9090/metrics";
 
-    /** The memory of a node with a fixed heap of 128 MB and {@link #FEW} targets, measured in the same way. */
+    /**
+     * The baseline memory use of a node with a fixed heap of 128 MB and {@link #FEW} targets, measured by this
+     * benchmark.
+     */
     private static final int FEW_MEGABYTES = 144;
 
     @Override

@@ -20,8 +20,8 @@ final class Memory implements Part {
     private static final int FLOWS = 100_000;
 
     /**
-     * How many seconds of health checks run before the first reading, and how many readings follow, one second apart, for each
-     * second of load.
+     * The seconds of health checks before the first reading. The next constant is the number of readings, one second
+     * apart, per second of load.
      */
     private static final int WARM_SECONDS = 10;
 

@@ -6,7 +6,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** The arguments of the command line. Each option is taken out when it is read. */
+/** The command-line arguments. Each option is removed from the list when it is read. */
 final class Options {
 
     private final List<String> words;
@@ -39,7 +39,9 @@ final class Options {
         return Integer.parseInt(value.getFirst());
     }
 
-    /** The selected names of a list, in the list's order; all of them without the option. */
+    /**
+     * The names that the option selects from the known ones, in the known order. All of them if the option is absent.
+     */
     Set<String> choice(String option, List<String> known) {
         String names = String.join(",", known);
         List<String> value = value(option, "some of " + names);

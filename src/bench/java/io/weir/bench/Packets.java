@@ -16,7 +16,9 @@ final class Packets implements Part {
     private static final int CONNECTIONS = 1 << 20;
     private static final List<Integer> FLOWS = List.of(1, 1 << 10, 1 << 17, 1 << 20);
 
-    /** New connections in a burst: few enough that the tables have room for all rounds. */
+    /**
+     * The number of new connections per burst. It is small enough that the tables hold the connections of all rounds.
+     */
     private static final int OPENINGS = 10_000;
 
     /** A splice to a target with Linux's usual window scale of 7, so that its windows must be converted. */
@@ -149,7 +151,7 @@ final class Packets implements Part {
         return new Driver.Step(frame, Router.index(Router.CLIENT_SIDE));
     }
 
-    /** Which way the packets of an established connection go. */
+    /** The direction of an established connection's packets. */
     enum Way {
         TO_TARGET("to the target"),
         TO_CLIENT("to the client"),
@@ -247,7 +249,7 @@ final class Packets implements Part {
     }
 
     static Turns.Turn segment(Addresses net, int program, Way way, int flows, Runnable age) {
-        // With few flows, hardly any packet is the first of its flow within a second.
+        // Age the flows only if there are many. With few flows, hardly any packet is its flow's first within a second.
         return new Turns.Turn(Driver.Plan.of(net, way.step(net), flows), program, flows > 1 << 10 ? age : () -> {}, 0);
     }
 

@@ -26,7 +26,7 @@ final class PeerFlows implements Part {
     private static final int SHADOWS = 1_000_000;
     private static final int CONNECTIONS = 1 << 20; // a lower bound
 
-    /** The most flows in one frame between nodes. */
+    /** The maximum number of flows in one frame between nodes. */
     private static final int BATCH = 1024;
 
     private static final int OPENINGS = 10_000;
@@ -65,7 +65,7 @@ final class PeerFlows implements Part {
         }
     }
 
-    /** The flow table has all of its memory from the start. */
+    /** Measures the flow table's memory. The table can stay empty, because it is fully preallocated. */
     private static void memory(WeirTables.Wire wire, Consumer<Row> rows) throws IOException {
         try (WeirTables with = WeirTables.withPeers(CONNECTIONS, wire);
                 WeirTables without = new WeirTables(CONNECTIONS, wire)) {

@@ -18,9 +18,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A process that checks many targets once a second for a while, and prints how late the results were. The targets are addresses
- * in 127.0.0.0/8, and one server answers for all of them. A steady schedule has results exactly one second apart, so lateness is
- * measured against the earliest result of the same target.
+ * A process that checks many targets once a second for a while, and prints how late the results were. The targets are
+ * addresses in 127.0.0.0/8, and one server answers for all of them. Ideally, a target's results are exactly one second
+ * apart. So lateness is a result's offset within its second, relative to the same target's smallest offset.
  */
 final class ProbeLoad implements HealthProber.Sink {
 
@@ -31,7 +31,7 @@ final class ProbeLoad implements HealthProber.Sink {
     private final Map<ProxyTarget, Series> results = new ConcurrentHashMap<>();
     private volatile boolean counts;
 
-    /** The times of a target's results within the interval. */
+    /** The offsets of one target's results within the check interval. */
     private static final class Series {
         private final long[] at;
         private int size;

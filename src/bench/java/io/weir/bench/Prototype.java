@@ -53,7 +53,7 @@ final class Prototype implements AutoCloseable {
         return object.program("prototype");
     }
 
-    /** Its table, with two entries for each flow. */
+    /** The prototype's table, with two entries per flow. */
     BpfMap entries() {
         return object.map("nat_entries");
     }
@@ -64,7 +64,7 @@ final class Prototype implements AutoCloseable {
         age();
     }
 
-    /** Spreads last-seen over the last second. */
+    /** Spreads the flows' last-seen times over the last second. */
     void age() {
         object.program("age_entries").run(TestRun.packet(new byte[Frame.BYTES]));
     }

@@ -55,7 +55,7 @@ final class Reloads implements Part {
         double[] whole = new double[rounds];
         double[] idle = new double[rounds];
         for (int round = -WARM; round < rounds; round++) {
-            int at = Math.max(0, round); // results before the warm-up is over are overwritten
+            int at = Math.max(0, round); // warm-up rounds write to index 0, which round 0 overwrites
             weir.write(LargeConfig.pairs(++seed));
             long spent = weir.spentNanos();
             node[at] = seconds(() -> require(changes(calls), CHANGES));

@@ -17,7 +17,7 @@ final class Scrape implements Part {
     private static final int PROXIES = 100;
     private static final int TARGETS = 10 * PROXIES;
 
-    /** The connections to each proxy: enough that hardly any of its ten targets gets none. */
+    /** The number of connections per proxy: enough that almost every one of its ten targets gets one. */
     private static final int CONNECTIONS = 80;
 
     private static final int WARM = 20;

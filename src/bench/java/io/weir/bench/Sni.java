@@ -25,8 +25,8 @@ final class Sni implements Part {
     private static final int CONNECTIONS = 64;
 
     /**
-     * More rounds than usual, because a load balancer adds less to a handshake than a shared machine's speed varies
-     * between rounds.
+     * The factor on the usual number of rounds. More are needed because a load balancer's cost per handshake is smaller
+     * than the noise between rounds on a shared machine.
      */
     private static final int ROUNDS_FACTOR = 5;
 
@@ -128,7 +128,7 @@ final class Sni implements Part {
         for (Hook hook : Hook.values()) {
             double weir = added.median(hook.byName());
             double haproxy = added.median(HAPROXY);
-            // A load balancer cannot save work, so a negative difference is noise and must not count as reaching the
+            // A load balancer can only add work, so a negative difference is noise and must not count as reaching the
             // goal.
             added = weir > 0 && haproxy > 0
                     ? added.with(Goal.atMost(hook + " SNI / HAProxy", weir / haproxy, 0.4))
@@ -163,7 +163,10 @@ final class Sni implements Part {
                 "LC_ALL=C ping -q -c 20 -i 0.01 " + lane.backend() + " | sed -n 's,^rtt.* = \\([0-9.]*\\)/.*,\\1,p'"));
     }
 
-    /** With offloads, veth passes packets without checksums to XDP, so only the TC mode is measured then. */
+    /**
+     * Measures one stream. With offloads, only the TC mode is measured, because a veth then passes packets to XDP
+     * without checksums.
+     */
     private static void bulk(Site site, TlsEnds ends, List<Contender> contenders, Effort effort, Consumer<Row> rows) {
         rows.accept(stream(ends, contenders, effort, "offloads off"));
         List<Contender> suited = contenders.stream()

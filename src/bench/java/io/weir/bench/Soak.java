@@ -23,8 +23,8 @@ final class Soak {
     private static final int CONNECTIONS = 100;
 
     /**
-     * Each loop has its own session, so that its niceness counts among all processes and not only within one session: sched(7),
-     * autogroup.
+     * A busy loop. Each runs in its own session and sets that session's niceness, because with autogroup scheduling a
+     * process's niceness only counts within its session (sched(7)).
      */
     private static final String LOOP =
             "if [ -e /proc/self/autogroup ]; then echo \"$1\" >/proc/self/autogroup; fi; while :; do :; done";

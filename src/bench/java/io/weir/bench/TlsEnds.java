@@ -8,12 +8,15 @@ import io.weir.testing.Run;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The TLS client and server of {@code src/bench/c}. They do nothing but handshakes, so that the load balancer's work shows. */
+/**
+ * The TLS client and server of {@code src/bench/c}. They do nothing but handshakes, so that the load balancer's share
+ * of the work is measurable.
+ */
 final class TlsEnds {
 
     static final String NAME = "tenant-0.example.com";
 
-    /** The server's ports: one for connections by name, one for the others. */
+    /** The server's ports: one for connections routed by SNI, one for the others. */
     static final int NAMED_PORT = 8443;
 
     static final int PLAIN_PORT = 8444;

@@ -41,7 +41,7 @@ import java.util.stream.Stream;
 /** The data path with one listener and one target in each family. Its maps have the content that the node would write. */
 final class WeirTables implements AutoCloseable {
 
-    /** The slots of the group, as many as for 1,000 targets. */
+    /** The number of slots in the group's table, as used for 1,000 targets. */
     private static final int SLOTS = 65537;
 
     /** A group's member list starts at the index of its first slot divided by this number. */
@@ -64,7 +64,7 @@ final class WeirTables implements AutoCloseable {
     /**
      * The interfaces, next hops and clock.
      *
-     * @param hz jiffies a second
+     * @param hz jiffies per second
      */
     record Wire(
             int clientSide,

@@ -13,7 +13,7 @@ import java.nio.file.Path;
 /** Reads the maps that the data path uses for lookups, to find out when a change is in force. For IPv4 and TCP port 80. */
 final class Witness implements AutoCloseable {
 
-    /** The length of the scope in front of a route's prefix, in bits. */
+    /** The length in bits of the scope field that precedes the prefix in a route's key. */
     private static final int SCOPE_BITS = 32;
 
     private final Arena arena = Arena.ofShared();
@@ -34,7 +34,7 @@ final class Witness implements AutoCloseable {
         return services.lookup(service(address), ServiceAbi.Service.LAYOUT.allocate(arena));
     }
 
-    /** The offset of the slots of a service's default group. It changes with each change of the group. */
+    /** The table offset of a service's default group. Every change of the group moves its table to a new offset. */
     long slots(String address) {
         return slices.readLong(2 * ServiceAbi.Service.GROUP.getInt(known(address)), 0);
     }

@@ -19,7 +19,7 @@ import java.util.Optional;
  */
 public interface CommandServices {
 
-    /** Begins to warm up for the start of a node, while the command line and the configuration are parsed. */
+    /** Starts loading what a node needs, while the command line and the configuration are still being parsed. */
     default void expectStart() {}
 
     /** The value of an environment variable. */
@@ -51,7 +51,7 @@ public interface CommandServices {
     /** Reads and validates a configuration file. */
     Configuration load(Path file);
 
-    /** Like {@link #load}, but a client list whose file is missing, invalid or empty keeps its previous content. */
+    /** Like {@link #load}, but if a client list's file is missing, invalid or empty, uses its previous content. */
     default Configuration loadForStart(Path file) {
         return load(file);
     }
@@ -73,8 +73,8 @@ public interface CommandServices {
     }
 
     /**
-     * The configuration that the file's node serves: its stored revision if it uses revisions, otherwise the file's
-     * content.
+     * The configuration that a node with this file serves: the stored revision if the node uses revisions, otherwise
+     * the file's content.
      */
     default Desired served(Desired own, Path file) {
         return own;
@@ -86,7 +86,7 @@ public interface CommandServices {
      */
     String join(String node, String token);
 
-    /** Finds the node that uses a configuration file, even if {@link #load} refuses the file. */
+    /** Finds the node that uses a configuration file, even if the file has errors and {@link #load} refuses it. */
     Optional<NodeLocation> locateDespiteErrors(Path file);
 
     /**
@@ -101,7 +101,7 @@ public interface CommandServices {
     /** The requirements of a configuration that this host does not meet now, one line each. */
     List<String> missingOnHost(Desired desired);
 
-    /** The part of {@link #missingOnHost} that affects only some clients, or only a failover. */
+    /** The problems from {@link #missingOnHost} that affect only some clients, or only a failover. */
     default List<String> risksOnHost(Desired desired) {
         return List.of();
     }

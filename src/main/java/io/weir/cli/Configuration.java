@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * A valid configuration file. Each list has one line for each entry.
+ * A valid configuration file. Each list entry is a one-line message.
  *
  * @param refusals the reasons why {@code weir run} would refuse the file; empty if it would run
  * @param warnings settings that have no effect, or probably an unintended one

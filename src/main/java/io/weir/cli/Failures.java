@@ -36,7 +36,7 @@ public final class Failures {
         }
     }
 
-    /** systemd does not restart the service after {@link ExitCode#USAGE}, so temporary causes get another exit code. */
+    /** Temporary failures must not exit with {@link ExitCode#USAGE}, because systemd would then not restart Weir. */
     public static int exitCode(RefusedException refused) {
         return switch (refused.reason()) {
             case UNRESOLVED_NAME, UNKNOWN_INTERFACE, NOT_NOW, BUSY, CLOSED -> ExitCode.FAILED;

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LogLines extends LayoutBase<ILoggingEvent> {
 
-    /** Begins the line that a node logs once it is ready. The demo and scripts wait for it. */
+    /** The prefix of the line that a node logs once it is ready. The demo and scripts wait for that line. */
     public static final String READY = "ready: ";
 
     private static final boolean JOURNAL = isJournal(System.getenv("JOURNAL_STREAM"), Path.of("/proc/self/fd/2"));

@@ -58,7 +58,7 @@ public final class FakeCommandServices implements CommandServices {
         return Map.of();
     }
 
-    /** The answer to every question; empty: there is no terminal. */
+    /** The answer to every question. Empty simulates a missing terminal. */
     public Optional<String> answer = Optional.empty();
 
     public String asked = "";

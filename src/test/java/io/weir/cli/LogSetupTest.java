@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** Logback is configured once in a process, so each case has its own. */
+/** Each case runs in its own process, because Logback is configured only once per process. */
 class LogSetupTest {
 
     private static final String OWN = """

@@ -1,2 +1,2 @@
-/** Examples for each part of the Java API. The tests compile and run them. They use only what programs can use. */
+/** Examples for each part of the Java API. The tests compile and run them. They use only the public API. */
 package io.weir.examples;

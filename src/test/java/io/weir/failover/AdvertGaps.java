@@ -9,15 +9,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds gaps between VRRP adverts of the same sender, in the output of tcpdump on all interfaces of a host. The times are those
- * at which the kernel handled the packets. For one thread.
+ * Finds gaps between VRRP adverts of the same sender, in the output of tcpdump on all interfaces of a host. The times
+ * are the kernel's packet timestamps. Not thread-safe.
  */
 final class AdvertGaps {
 
     private static final Pattern ADVERT = Pattern.compile(
             "(?<second>\\d+)\\.(?<micro>\\d{6}) (?<device>\\S+) +(?<way>\\S+) +IP (?<sender>\\S+) > 224\\.0\\.0\\.18: VRRP.*");
 
-    /** A longer gap is normal: the sender was a backup and had no adverts to send. */
+    /** Gaps longer than this are ignored, because they mean that the sender was a backup, which sends no adverts. */
     private static final Duration ABSENCE = Duration.ofSeconds(2);
 
     private final Map<String, Instant> last = new HashMap<>();

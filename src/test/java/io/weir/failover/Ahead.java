@@ -10,7 +10,10 @@ import java.util.List;
  */
 final class Ahead {
 
-    /** If the kernel groups processes by session, {@code nice} only counts within a session (sched(7), autogroup). */
+    /**
+     * Raises the priority of the whole session. With autogroup scheduling, {@code nice} alone only counts within a
+     * session (sched(7)).
+     */
     private static final String AHEAD_OF_OTHER_SESSIONS =
             "if [ -e /proc/self/autogroup ]; then echo -10 >/proc/self/autogroup; fi; exec \"$@\"";
 

@@ -22,8 +22,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Records when a host gets the VIP, as its kernel reports it. A process with real-time priority writes down the time, by the same
- * clock as the events of the drill.
+ * Records when a host gets the VIP, as its kernel reports it. A process with real-time priority takes the timestamp,
+ * using the same clock as the drill's events.
  */
 final class Arrivals implements AutoCloseable {
 
@@ -99,7 +99,7 @@ final class Arrivals implements AutoCloseable {
         }
     }
 
-    /** All arrivals that were not taken yet. */
+    /** Returns all arrivals that have not been read yet. */
     List<Move> all() {
         return List.copyOf(arrivals);
     }

@@ -1,6 +1,6 @@
 package io.weir.failover;
 
-/** Events on the node that has the VIPs, after which another node gets them. */
+/** Events that hit the master and make another node take over the VIPs. */
 public enum Blow {
     /** Both cables are cut at the same time. */
     CUT("host dies (cables cut)"),

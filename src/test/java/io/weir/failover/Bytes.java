@@ -12,7 +12,7 @@ final class Bytes {
     /** A prime, so that two streams rarely have the same bytes. */
     private static final int PERIOD = 65_521;
 
-    /** The most bytes that are written or compared at once. */
+    /** The maximum number of bytes that are written or compared at once. */
     static final int MOST = 65_536;
 
     private static final ByteBuffer TABLE = table();
@@ -41,12 +41,12 @@ final class Bytes {
         return new Bytes((int) Math.floorMod(stream * 40_503L + 7919, (long) PERIOD));
     }
 
-    /** The bytes from a position on. */
+    /** Returns the stream's bytes, starting at the given position. */
     ByteBuffer at(long place, int count) {
         return TABLE.slice((int) ((first + place) % PERIOD), count);
     }
 
-    /** Whether the buffer contains the bytes of this position. */
+    /** Whether the buffer matches the stream's bytes at the given position. */
     boolean are(long place, ByteBuffer found) {
         return at(place, found.remaining()).mismatch(found) < 0;
     }

@@ -11,8 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Holds connections through load balancers from a process in the client's namespace, and checks all their bytes. {@link #survey}
- * reports what happened to them since {@link #mark}.
+ * Keeps connections open through the load balancers and checks all their bytes, using a process in the client's
+ * namespace. {@link #survey} reports what happened to the connections since {@link #mark}.
  */
 public final class CheckingClient implements AutoCloseable {
 
@@ -42,7 +42,7 @@ public final class CheckingClient implements AutoCloseable {
         }
     }
 
-    /** Opens connections until this number is open and each has had an exchange. */
+    /** Opens connections until the given number are open and each has exchanged data. */
     public void hold(int connections) {
         ask("hold " + connections);
     }

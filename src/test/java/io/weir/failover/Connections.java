@@ -26,15 +26,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The process behind {@link CheckingClient}, which controls it by lines of text. Holds all connections on one thread and checks
- * every byte.
+ * The client process, which {@link CheckingClient} controls through text commands. It handles all connections on one
+ * thread and checks every byte.
  */
 public final class Connections {
 
-    /** How many connections are opened at once. A host cannot accept too many handshakes at the same time. */
+    /**
+     * How many connections are opened at once. Limited because a host can accept only so many simultaneous handshakes.
+     */
     private static final int AT_ONCE = 8;
 
-    /** How many of ten connections are busy; the others are mostly idle. */
+    /** How many out of every ten connections are busy. Most of the others are idle. */
     private static final int BUSY = 1;
 
     private static final int PUSH = 1;
@@ -113,8 +115,8 @@ public final class Connections {
     }
 
     /**
-     * Opens the connections that were due at the wheel's last tick. Descriptors closed in a tick are free only after
-     * the next select, and after a pause there are thousands of them.
+     * Opens the connections that were due at the timer wheel's previous tick. They are delayed by one tick because
+     * closed file descriptors become free only after the next select, and after a pause one tick closes thousands.
      */
     private void open(long last, long now) {
         for (int i = 0; i < AT_ONCE && !vacant.isEmpty(); i++) {
@@ -137,7 +139,7 @@ public final class Connections {
     }
 
     private static Kind kindOf(int number) {
-        int place = number / 2 % 10; // two consecutive connections use different families
+        int place = number / 2 % 10; // halved because consecutive connections alternate between the address families
         return place < BUSY ? Kind.BUSY : place < BUSY + PUSH ? Kind.PUSH : Kind.IDLE;
     }
 

@@ -15,7 +15,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 
-/** The failover drill: load balancers with a checking client, and events one after the other. */
+/**
+ * The failover drill: runs a sequence of failure events against load balancers while a client checks its connections.
+ */
 public final class Drill implements AutoCloseable {
 
     private static final Duration PATIENCE = Duration.ofSeconds(20);
@@ -68,8 +70,8 @@ public final class Drill implements AutoCloseable {
         this.rack = new Rack(prefix, hosts);
         try {
             this.directory = Files.createTempDirectory(Leftovers.ownName(prefix) + "-drill");
-            // The server starts first: a target that is down at the start gets its weight back in steps, and at
-            // different times on each node.
+            // Start the server first. Otherwise the target would be down at first, and each node would restore its
+            // weight in steps at different times.
             this.server = DrillServer.start(rack);
             for (Place place : rack.places()) {
                 nodes.put(place, Node.on(rack, place, directory, maker));
@@ -166,7 +168,10 @@ public final class Drill implements AutoCloseable {
         }
     }
 
-    /** The node that has the VIP. If two nodes have taken it at the same time, one of them gives it back. */
+    /**
+     * Returns the node that has the VIP now. It may not be the first one that took it: if two nodes take the VIP at the
+     * same time, one of them releases it again.
+     */
     private Place holder(List<Place> among, Place first) {
         return among.stream().filter(rack::hasVip).findFirst().orElse(first);
     }
@@ -203,15 +208,12 @@ public final class Drill implements AutoCloseable {
         return watch(watch, this::recover);
     }
 
-    /**
-     * Measures while routers spread the packets over all nodes, and then change the distribution, with another hash in each
-     * direction.
-     */
+    /** Measures while routers start to spread the packets over all nodes, with a different hash in each direction. */
     public Result spread(Duration watch) {
         return watch(watch, () -> rack.spread(living().toArray(Place[]::new)));
     }
 
-    /** Measures the return from spread packets to VRRP. */
+    /** Measures while routing changes from spreading over all nodes back to the VRRP master. */
     public Result gather(Duration watch) {
         return watch(watch, rack::gather);
     }
@@ -230,7 +232,7 @@ public final class Drill implements AutoCloseable {
         return silence.andThen((System.nanoTime() - start) / 1e6);
     }
 
-    /** Watches for this time during an action. */
+    /** Runs an action and observes the connections for the given time. */
     public Silence look(Duration length, Runnable what) {
         try (Arrivals arrivals = Arrivals.at(rack, rack.places())) {
             long before = Resent.forNeed(rack);

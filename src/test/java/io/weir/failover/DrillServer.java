@@ -14,8 +14,9 @@ import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The drill's server. It runs in its own process, because file descriptors are limited for each process. It answers requests or
- * sends data by itself, as each connection asks at its start. It resets a connection with wrong bytes.
+ * The drill's server. It runs in its own process, because the file descriptor limit is per process. Each connection's
+ * first message selects whether the server answers requests or pushes data. The server resets a connection that sends
+ * wrong bytes.
  */
 public final class DrillServer {
 
@@ -80,7 +81,8 @@ public final class DrillServer {
             try {
                 client = listener.accept();
             } catch (IOException failed) {
-                // After a pause the descriptors run out, until the connections that ended meanwhile are closed.
+                // After a pause, accept fails for lack of file descriptors until the connections that ended meanwhile
+                // are closed.
                 System.out.println("connections wait in the backlog: " + failed.getMessage());
                 return;
             }

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** A log of observations by several threads, in memory and in a file. Each note has its time. */
+/** A thread-safe log of timestamped observations, kept in memory and in a file. */
 final class Journal {
 
     private final Path file;

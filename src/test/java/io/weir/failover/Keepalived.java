@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * keepalived on one host, with the example configuration and this host's paths. A third host has the second one's configuration,
- * with its own name and a much lower priority, so that it does not take over when the second one does.
+ * keepalived on one host, with the example configuration and this host's paths. A third host gets the second host's
+ * configuration with its own name and a much lower priority, so that the two do not take over at the same time.
  */
 public final class Keepalived implements AutoCloseable {
 
@@ -79,9 +79,9 @@ public final class Keepalived implements AutoCloseable {
     }
 
     /**
-     * Starts keepalived, also after it was killed, and first removes what it left. It does not log to syslog: without a syslog
-     * daemon the kernel writes to the console, and a serial console blocks a processor for tens of milliseconds, just when the
-     * VIPs move.
+     * Removes the leftovers of a killed keepalived and starts a new one. Logging to syslog is off: without a syslog
+     * daemon, messages go to the console, and a serial console blocks a processor for tens of milliseconds just when
+     * the VIPs move.
      */
     public void start() {
         clean();
@@ -100,7 +100,7 @@ public final class Keepalived implements AutoCloseable {
         daemon.get().await(line -> line.contains("Startup complete"));
     }
 
-    /** A killed keepalived leaves its addresses, and files with process ids that other processes may have now. */
+    /** Removes what a killed keepalived leaves behind: its addresses, and PID files whose IDs may have been reused. */
     private void clean() {
         for (String address : List.of(
                 Rack.VIP + "/32 dev eth0",
@@ -118,7 +118,7 @@ public final class Keepalived implements AutoCloseable {
         }
     }
 
-    /** The running processes, children first, because a parent would replace a child. */
+    /** The running processes, children first, because a parent would respawn a killed child. */
     public List<Long> processes() {
         return daemon.filter(BackgroundProcess::isAlive)
                 .map(BackgroundProcess::processes)

@@ -17,7 +17,7 @@ final class Lateness {
             return Duration.between(due, ran);
         }
 
-        /** The time that two delays have in common; negative if there is none. */
+        /** The overlap of two delays. Its length is negative if they do not overlap. */
         private Late and(Late other) {
             return new Late(due.isAfter(other.due) ? due : other.due, ran.isBefore(other.ran) ? ran : other.ran);
         }

@@ -4,8 +4,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A program that wakes up every 10 ms and reports when it was late. It has the highest real-time priority. If it is late on one
- * processor, the kernel kept this processor busy; if on all at once, the hypervisor stopped the machine.
+ * A program that wakes up every 10 ms and reports when it was late. It has the highest real-time priority. A delay on
+ * one processor means that the kernel kept that processor busy. A delay on all processors at once means that the
+ * hypervisor paused the machine.
  */
 final class Metronome {
 

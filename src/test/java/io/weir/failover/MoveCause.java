@@ -4,8 +4,8 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * The causes of a VIP's move, found by texts in keepalived's log with {@code --log-detail}. If several match, the first one
- * counts.
+ * The reasons why a VIP moves, recognized by messages in keepalived's log with {@code --log-detail}. If several match,
+ * the first one wins.
  */
 public enum MoveCause {
     /** The kernel reported that an interface is down. */

@@ -116,7 +116,7 @@ public final class NatBalancer implements Balancer {
         daemon = Optional.of(BackgroundProcess.start(
                 rack.path(place.role()),
                 List.of("conntrackd", "-C", files.resolve("conntrackd.conf").toString())));
-        Until.within(PATIENCE, () -> known(files, "internal") >= 0); // from then on keepalived can notify it
+        Until.within(PATIENCE, () -> known(files, "internal") >= 0); // now keepalived can notify conntrackd
     }
 
     /**

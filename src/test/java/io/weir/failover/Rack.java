@@ -9,9 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The network of the drill: hosts for load balancers between a client and a backend. Each host has eth0 on the clients' network
- * and eth1 on the backends', with the addresses of the example configuration for an HA pair. Both networks share a switch in its
- * own namespace, where all cables of a host can be cut at the same time.
+ * The network of the drill: hosts for load balancers between a client and a backend. Each host has eth0 on the client
+ * network and eth1 on the backend network, with the addresses of the example configuration for an HA pair. Both
+ * networks share a switch in its own namespace, where all cables of a host can be cut at the same time.
  */
 public final class Rack implements AutoCloseable {
 
@@ -121,7 +121,7 @@ public final class Rack implements AutoCloseable {
                         + "; ip route add default via " + GATEWAY6);
     }
 
-    /** Creates a host, also again after {@link #powerOff}. */
+    /** Creates a host, or recreates it after {@link #powerOff}. */
     public void host(Place place) {
         host(place.role(), 1);
         plug(place.role(), "eth0", "front", place.role() + "-0", place.number);
@@ -147,7 +147,7 @@ public final class Rack implements AutoCloseable {
         in(role, queue(device));
     }
 
-    /** Since Linux 6.16, the kernel's queue waits for room at the other end. */
+    /** The command that adds a transmit queue. Since Linux 6.16, it holds frames while the veth peer's ring is full. */
     private static String queue(String device) {
         return "tc qdisc replace dev " + device + " root pfifo limit " + QUEUED;
     }
@@ -178,8 +178,8 @@ public final class Rack implements AutoCloseable {
     }
 
     /**
-     * Adds a router between all hosts, at 192.0.2.1 and the backends' gateway, by which the client reaches the VIPs. The second backend
-     * address moves to a host of its own, so that a packet for the wrong one is noticed.
+     * Adds a router on both networks, as 192.0.2.1 and as the backends' gateway; the client reaches the VIPs through it. The
+     * second backend address moves to a separate host, so that a packet sent to the wrong backend is noticed.
      */
     void route() {
         host(ROUTER, 1);
@@ -191,7 +191,7 @@ public final class Rack implements AutoCloseable {
                         + " sysctl -qw net.ipv4.conf.all.rp_filter=0 net.ipv4.conf.eth1.rp_filter=0;"
                         + " ip addr add 192.0.2.1/24 dev eth0; ip addr add 2001:db8::1/64 dev eth0;"
                         + " ip addr add " + GATEWAY + "/24 dev eth1; ip addr add " + GATEWAY6 + "/64 dev eth1");
-        // The client shares a switch with the nodes, and must not learn a shorter way.
+        // The client shares a switch with the nodes, so it must not learn a direct route that bypasses the router.
         in(
                 CLIENT,
                 "sysctl -qw net.ipv4.conf.all.accept_redirects=0 net.ipv4.conf.eth0.accept_redirects=0 net.ipv6.conf.eth0.accept_redirects=0;"
@@ -212,8 +212,8 @@ public final class Rack implements AutoCloseable {
     }
 
     /**
-     * Cuts both cables of a host at the same time. They are in one group, which the kernel changes under one lock, before
-     * listeners are notified.
+     * Cuts both cables of a host at the same time. The ports are in one link group, so the kernel takes both down under
+     * one lock before it notifies any process.
      */
     public Instant cut(Place place) {
         return Timed.now(namespaces.path(SWITCH), "ip link set group " + place.number + " down");
@@ -230,7 +230,7 @@ public final class Rack implements AutoCloseable {
         namespaces.remove(place.role());
     }
 
-    /** All pairs of a client address and the VIP of its family, the families in turn. */
+    /** Pairs each client address with the VIP of its family, alternating between the families. */
     static List<Way> ways() {
         List<Way> ways = new ArrayList<>();
         for (int i = 0; i < SOURCES; i++) {
@@ -244,7 +244,7 @@ public final class Rack implements AutoCloseable {
         return new Way(new InetSocketAddress(from, 0), new InetSocketAddress(vip, PORT));
     }
 
-    /** The places with a host. */
+    /** The places that currently have a host. */
     public List<Place> places() {
         return places;
     }

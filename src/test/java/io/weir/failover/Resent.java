@@ -8,8 +8,8 @@ public final class Resent {
     private Resent() {}
 
     /**
-     * The number of TCP segments that both ends have sent again, without those that were not lost. The receiver reports these a
-     * moment later (RFC 2883).
+     * The number of TCP segments that both ends have retransmitted, minus spurious retransmissions. The receiver
+     * reports those a moment later by D-SACK (RFC 2883).
      */
     public static long forNeed(Rack rack) {
         return Stream.of(Rack.CLIENT, Rack.BACKEND)

@@ -31,7 +31,7 @@ public final class RoutedCluster implements AutoCloseable {
 
     private static final Duration PATIENCE = Duration.ofSeconds(90);
 
-    /** The router of the manual. */
+    /** The router configuration from the manual. */
     private static final Path ROUTER =
             Path.of(System.getProperty("weir.root", "."), "cluster-config", "bird-router.conf");
 
@@ -42,7 +42,7 @@ public final class RoutedCluster implements AutoCloseable {
     private final Map<Place, BackgroundProcess> daemons = new ConcurrentHashMap<>();
     private final Map<Place, BackgroundProcess> birds = new ConcurrentHashMap<>();
 
-    /** @param mode as {@code weir setup} takes it */
+    /** @param mode the forwarding mode, as given to {@code weir setup} */
     public RoutedCluster(String prefix, int hosts, String mode) throws IOException {
         Leftovers.ofTheDead(prefix);
         this.mode = mode;
@@ -83,7 +83,7 @@ public final class RoutedCluster implements AutoCloseable {
         return Path.of("/sys/fs/bpf", Leftovers.ownName(rack.prefix()) + "-" + place.role());
     }
 
-    /** Only the paths are changed, because all nodes share one disk here. */
+    /** Sets up a node. Only the paths in its files are changed, because all nodes share one disk here. */
     private void setUp(Place place) {
         Path home = home(place.role());
         String peers = rack.others(place).stream()
@@ -155,7 +155,7 @@ public final class RoutedCluster implements AutoCloseable {
                         .toArray(String[]::new));
     }
 
-    /** Starts BIRD unless it runs, and the node. */
+    /** Starts the node, and its BIRD if that is not running yet. */
     public void start(Place place) {
         birds.computeIfAbsent(place, _ -> bird(place.role(), home(place.role()).resolve("bird/bird.conf")));
         BackgroundProcess daemon = BackgroundProcess.start(

@@ -18,15 +18,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Records the connections at a mark, and what happens to them afterwards. For the client's thread. */
+/**
+ * Records the connections at the start of a measurement, and what happens to them afterwards. Use only on the client's
+ * thread.
+ */
 final class Survey {
 
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
-    /** Just below one second, after which a client sends its first packet again. */
+    /** A connect time above this means that the first SYN was lost, because TCP retransmits it after one second. */
     private static final long UNANSWERED = SECOND * 9 / 10;
 
-    /** The interval between the tests of two silent connections. */
+    /** The delay between probing one silent connection and the next. */
     private static final long PROBE_EVERY = TimeUnit.MICROSECONDS.toNanos(250);
 
     /** The groups whose connections send nothing by themselves. */

@@ -10,13 +10,13 @@ import java.nio.channels.SocketChannel;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** One connection of the checking client. For the client's thread. */
+/** One connection of the checking client. Use only on the client's thread. */
 final class Talk {
 
     /** The interval between two requests of a busy connection. */
     private static final long BEAT = TimeUnit.MILLISECONDS.toNanos(Wire.BEAT_MILLIS);
 
-    /** An answer that takes longer is late. By then, TCP has sent the request again more than once. */
+    /** The time after which an answer counts as late. By then, TCP has retransmitted the request more than once. */
     private static final long BEHIND = TimeUnit.SECONDS.toNanos(4);
 
     /** What a connection does. */
@@ -31,7 +31,7 @@ final class Talk {
         YOUNG
     }
 
-    /** What all connections share. */
+    /** The resources that all connections share. */
     record Room(Selector selector, Wheel wheel, ByteBuffer buffer) {}
 
     private final Room room;
@@ -101,7 +101,7 @@ final class Talk {
         }
     }
 
-    /** Sends a request, unless one is open or the connection has ended. */
+    /** Sends a request, unless another is pending or the connection has ended. */
     void ask(long now) {
         if (ended || asked != 0) {
             return;

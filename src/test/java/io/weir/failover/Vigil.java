@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  */
 public final class Vigil implements AutoCloseable {
 
-    /** An advert later than two intervals is noted. */
+    /** A gap between adverts is logged if it exceeds this time, which is two advert intervals. */
     private static final Duration LATE_ADVERT = Duration.ofMillis(100);
 
     private static final Duration BEFORE = Duration.ofSeconds(2);
@@ -154,7 +154,7 @@ public final class Vigil implements AutoCloseable {
         }
     }
 
-    /** The cause of a move at this time, by keepalived's log. */
+    /** The cause of the VIP move at the given time, according to keepalived's log. */
     public MoveCause cause(Instant time) {
         return MoveCause.of(around(time).toList());
     }

@@ -134,7 +134,7 @@ public final class WeirBalancer implements Balancer {
                 .orElse(Double.NaN);
     }
 
-    /** The number of peers' flows that it has taken over since its data path was loaded. */
+    /** The number of flows that this node has taken over from peers since its data path was loaded. */
     public long promoted() {
         return metric("lb_promoted_connections_total");
     }

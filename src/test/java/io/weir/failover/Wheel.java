@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 
-/** A timer wheel for tens of thousands of connections. For one thread. */
+/** A timer wheel for tens of thousands of connections. Not thread-safe. */
 final class Wheel {
 
     private static final long TICK = TimeUnit.MILLISECONDS.toNanos(5);

@@ -16,7 +16,10 @@ final class Wire {
     /** The server name in the first message of a connection. */
     static final String NAME = "drill.test";
 
-    /** The length of that message. It is a ClientHello, whose random bytes hold the connection's kind and number. */
+    /**
+     * The length of a connection's first message, a ClientHello whose random field holds the connection's kind and
+     * number.
+     */
     static final int HELLO = 61 + NAME.length();
 
     private static final int RANDOM = 11;

@@ -107,8 +107,8 @@ class AccessLogTest {
         JsonNode datagrams = line(web);
         assertThat(datagrams.path("protocol").asText()).isEqualTo("udp");
         assertThat(datagrams.path("ended").asText()).isEqualTo("timeout");
-        // The first datagram after an answer confirms the flow, and counting starts there. A datagram may be sent
-        // again.
+        // The exact counts vary: counting starts when the first datagram after an answer confirms the flow, and the
+        // client may resend a datagram.
         int questions = datagrams.path("packets-to-target").asInt();
         int answers = datagrams.path("packets-to-client").asInt();
         assertThat(questions).isPositive();

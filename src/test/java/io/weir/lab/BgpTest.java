@@ -166,7 +166,7 @@ class BgpTest {
         }
     }
 
-    /** From now on, a packet without a record would reach the wrong server. */
+    /** Drains a server, so that any packet without a flow record would be sent to the other server and be noticed. */
     private static void drain(RoutedCluster cluster, Place at) {
         Stream.of("10.0.0.1:443", "[2001:db8:1::1]:443")
                 .forEach(target -> cluster.weir(at, "drain", target, "--timeout", "600"));

@@ -49,7 +49,8 @@ class ChangeStormTest {
     private static final int FIRST_CLIENT_PORT = 10_000;
 
     /**
-     * Few client ports, so that a port is reused for another listener while the data path still has its previous flow.
+     * The number of client ports. It is small, so that ports are reused for other listeners while the data path still
+     * has their previous flows.
      */
     private static final int CLIENT_PORTS = 2_000;
 
@@ -152,8 +153,8 @@ class ChangeStormTest {
         }
 
         /**
-         * Uses a port that no other open connection has. The kernel may use one port for connections to several listeners. If
-         * these share a server, the server would see one connection instead of two.
+         * Opens a connection from a port that no other open connection uses. The kernel could reuse one port for
+         * several listeners, and a server behind both listeners would then see one connection instead of two.
          */
         private Optional<Visit> open(int port) throws IOException {
             int then = ledger.now(port);

@@ -30,7 +30,7 @@ class CircuitTest {
                 return () -> site.server(2).resets(false);
             }
         },
-        /** Packets to the port vanish. */
+        /** Packets to the port are silently dropped. */
         SWALLOWS {
             @Override
             AutoCloseable begin(Site site) {

@@ -30,7 +30,7 @@ class ClusterLabTest {
     private static final String VIP = "192.0.2.80";
     private static final String GATEWAY = "10.80.0.1";
     private static final String SERVER = "10.80.0.11";
-    /** The default interval. */
+    /** The default interval of the full state exchange between nodes. */
     private static final Duration PUSH_PULL = Duration.ofSeconds(10);
 
     /** Firewall rules that drop all messages between the nodes. */

@@ -14,7 +14,10 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** A client's TCP connection or UDP socket to a {@link Backend}. Every answer must name the client and repeat the question. */
+/**
+ * A client's TCP connection or UDP socket to a {@link Backend}. Every answer must contain the client's address and echo
+ * the request.
+ */
 abstract sealed class Conversation implements AutoCloseable {
 
     private static final int PATIENCE_MS = 10_000;
@@ -83,7 +86,9 @@ abstract sealed class Conversation implements AutoCloseable {
         }
     }
 
-    /** Sends a new question to a server that may see another address than the client's. */
+    /**
+     * Sends a new question, and returns the server's name and the source address that it saw, which may be translated.
+     */
     Seen seen() throws IOException {
         return seen(newQuestion());
     }

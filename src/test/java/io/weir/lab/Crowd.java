@@ -14,7 +14,7 @@ import java.util.concurrent.Future;
 /** Opens many conversations from one host, a few at a time. */
 final class Crowd {
 
-    /** Enough to overlap, and few enough for two processors. */
+    /** The number of parallel attempts: enough to overlap, and few enough for two processors. */
     private static final int AT_ONCE = 8;
 
     private Crowd() {}

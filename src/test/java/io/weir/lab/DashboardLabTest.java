@@ -83,7 +83,7 @@ class DashboardLabTest {
         }
     }
 
-    /** Clients that open connections until they are closed. */
+    /** Clients that keep opening connections until this object is closed. */
     private static final class Crowding implements AutoCloseable {
 
         private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);

@@ -38,7 +38,7 @@ class DirectReturnTest {
     private static final int BY_MAC = Site.SERVER_PORT;
     private static final int BULK_BY_MAC = 7001;
     private static final String DSR = ":mode :dsr ";
-    /** @param crosses whether the server's address is of the other family than the VIP */
+    /** @param crosses whether the server and the VIP are in different address families */
     private record Tunnel(String encapsulation, boolean crosses, int port) {
 
         String proxies(int port) {

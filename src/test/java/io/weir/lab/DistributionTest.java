@@ -17,7 +17,7 @@ class DistributionTest {
 
     private static final int CONNECTIONS = 1000;
 
-    /** A correct build fails in one of this class's four samples less than once in a million runs. */
+    /** The significance level per sample. With four samples, a correct build fails less than once in a million runs. */
     private static final double SIGNIFICANCE = 1e-6 / 4;
 
     private static Site site;

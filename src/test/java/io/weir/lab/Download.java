@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
-/** A download by curl whose speed the test controls. Data that curl may not read yet waits in the server's socket. */
+/** A curl download whose speed the test controls. Data beyond the allowed amount waits in the server's socket. */
 final class Download {
 
     private final Program curl;

@@ -46,7 +46,8 @@ class EqualPathsTest {
                 Await.until("the other node holds them ready", () -> two.held() == CONNECTIONS);
                 List<String> seen = new ArrayList<>();
                 seen.add(move(client, "to the other one alone", () -> rack.spread(Place.TWO)));
-                // A node keeps a flow until its peer has had a packet two seconds later.
+                // A node gives up a flow only after its peer has seen a packet two seconds newer than its own last one,
+                // so keep sending.
                 Await.until("the first node has given them up", () -> {
                     client.mark();
                     allAnswer(client);

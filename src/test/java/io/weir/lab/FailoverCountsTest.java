@@ -10,7 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A pair in full NAT in front of a server with a connection limit. Connections that have closed must not count against that limit. */
+/** Tests a full NAT pair whose server has a connection limit. Closed connections must not count against that limit. */
 @LabTest
 class FailoverCountsTest {
 

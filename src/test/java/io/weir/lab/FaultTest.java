@@ -40,8 +40,8 @@ class FaultTest {
             node.await(line -> line.contains("front"));
             long before = answered.get();
             site.plugFront();
-            // A host that has the VIP before the data path is attached would reset established connections by its own
-            // TCP.
+            // Add the VIP only after the data path is attached. Otherwise the host's own TCP stack would reset
+            // established connections.
             Await.until("it is attached", () -> weir.attachedAs("front").equalsIgnoreCase(mode.name()));
             site.addressFront();
 
@@ -119,7 +119,7 @@ class FaultTest {
             for (Conversation conversation : inside) {
                 conversation.ask();
             }
-            // Connections beyond the limit are served, but other connections may evict them.
+            // Connections beyond the limit are served, but their records can be evicted.
             List<Conversation> beyond = Crowd.open(room, () -> Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT));
             int answered = 0;
             for (Conversation conversation : beyond) {

@@ -33,8 +33,8 @@ public final class Host {
         Run.command("ip", "-n", namespace, "link", "set", "lo", "up");
         try {
             Host host = new Host(namespace, role, lab, NetworkNamespace.run(path(namespace), Host::threadHere));
-            // During duplicate address detection, a link-local address cannot be used for neighbour discovery, and
-            // packets are lost for a second.
+            // Disable duplicate address detection. While it runs, the link-local address cannot be used for neighbour
+            // discovery, so packets would be lost for a second.
             host.run("sysctl -qw net.ipv6.conf.all.accept_dad=0 net.ipv6.conf.default.accept_dad=0");
             return host;
         } catch (Exception failed) {
@@ -94,19 +94,19 @@ public final class Host {
         }
     }
 
-    /** The command line that runs a program inside. /sys stays the host's, because it contains the pins. */
+    /** The command line that runs a program in the namespace. /sys is not remounted, because it contains the pins. */
     List<String> words(List<String> program) {
         List<String> words = new ArrayList<>(List.of("nsenter", "--net=" + path(namespace)));
         words.addAll(program);
         return words;
     }
 
-    /** Starts a program inside. It ends with the lab. */
+    /** Starts a program in the namespace. It is stopped when the lab closes. */
     public Program start(String... words) {
         return lab.closes(Program.start(role + ": " + words[0], words(List.of(words))));
     }
 
-    /** Runs a shell line inside, which must succeed, and returns its output. */
+    /** Runs a shell command in the namespace and returns its output. The command must succeed. */
     public String run(String line) {
         return Run.command(words(List.of("sh", "-ec", line)).toArray(String[]::new));
     }

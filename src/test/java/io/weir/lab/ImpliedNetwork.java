@@ -44,15 +44,15 @@ final class ImpliedNetwork {
     final Set<IpAddress> ownAddresses = new LinkedHashSet<>();
 
     final Set<IpAddress> nameServers = new LinkedHashSet<>();
-    /** Each name has one IPv4 address. Names below {@code .invalid} have none. */
+    /** The IPv4 address of each host name. Names under {@code .invalid} have none. */
     final Map<String, IpAddress> hosts = new LinkedHashMap<>();
-    /** The servers' ports and their checks' ports, with the checks that each must pass. */
+    /** The ports of the servers and of their health checks, each with the checks that it must pass. */
     final Map<Place, List<HealthCheck>> sockets = new LinkedHashMap<>();
     /** One client address from each prefix that an access rule names. */
     final Set<IpAddress> clients = new LinkedHashSet<>();
 
     final Set<String> serverNames = new LinkedHashSet<>();
-    /** The interface by which clients arrive. */
+    /** The interface on which client traffic arrives. */
     String device = "eth0";
 
     private final Map<Place, Set<Place>> checkPorts = new LinkedHashMap<>();
@@ -243,7 +243,7 @@ final class ImpliedNetwork {
                 .flatMap(place -> Stream.concat(Stream.of(place), checkPorts.getOrDefault(place, Set.of()).stream()));
     }
 
-    /** Whether a hash may choose either server, because they have the same rank in a pool. */
+    /** Whether two servers have the same rank in a pool, so that a hash may choose either. */
     boolean areInterchangeable(String server, String other) {
         return equals.stream()
                 .anyMatch(pool -> pool.stream().map(this::name).toList().containsAll(List.of(server, other)));

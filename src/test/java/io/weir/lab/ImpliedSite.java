@@ -82,7 +82,7 @@ final class ImpliedSite implements AutoCloseable {
         serveNames();
     }
 
-    /** @param own 1 or 2, the host's number on the link. Its default routes lead to the other end */
+    /** @param own the host's number on the link, 1 or 2; the host's default routes lead to the other end */
     private void configure(Host host, String device, String v4, String v6, int own, Stream<IpAddress> further) {
         batch(
                 host,

@@ -32,7 +32,10 @@ import javax.net.ssl.SSLContext;
  */
 final class ImportComparison {
 
-    /** Connections that are still closing can change an answer, so only a difference that stays is reported. */
+    /**
+     * The number of attempts before a difference is reported, because connections that are still closing can change an
+     * answer.
+     */
     private static final int ATTEMPTS = 3;
 
     private static final int CONNECTIONS_PER_SERVER = 16;
@@ -67,10 +70,10 @@ final class ImportComparison {
     private final Desired desired;
     private final ImpliedNetwork network;
     private final Set<String> down = new LinkedHashSet<>();
-    /** The original's answers in the current phase, by port. */
+    /** The original program's answers in the current phase, by port. */
     private final Map<Integer, Set<String>> answered = new TreeMap<>();
 
-    /** The ports on which the original sends some clients to the server that is down. */
+    /** The ports on which the original program sends some clients to the server that is down. */
     private final Set<Integer> withoutFailover = new TreeSet<>();
 
     private final List<Finding> findings = new ArrayList<>();
@@ -143,8 +146,8 @@ final class ImportComparison {
     }
 
     private void phase(List<Question> questions, ImpliedSite original, ImpliedSite weir) throws InterruptedException {
-        // Until the checks have had time to fail, both programs would agree even if one misjudged a server. The
-        // original program offers no condition to wait for.
+        // Give the health checks time to fail; before that, both programs would agree even if one misjudged a server.
+        // This is a sleep because the original program offers no condition to wait for.
         Thread.sleep(network.detectionTime());
         answered.clear();
         int connections = Math.min(CONNECTIONS_PER_SERVER * network.largestPool(), ImpliedSite.CROWD.size());
@@ -252,7 +255,10 @@ final class ImportComparison {
                 subject(question), original, weir, areAlike(question, expected, actual) ? namedBy : List.of()));
     }
 
-    /** Whether a test name is two labels below a name in the file. Other names must keep their routes. */
+    /**
+     * Whether a test name was made by adding two labels to a name in the file. Only such names may be routed
+     * differently by the two programs.
+     */
     private boolean isLonger(String name) {
         return name.startsWith("b.a.") && !network.serverNames.contains(name);
     }
@@ -266,7 +272,10 @@ final class ImportComparison {
         return answers.stream().map(change).collect(Collectors.toSet());
     }
 
-    /** The programs hash differently, so a single client may stay with another server of the same pool. */
+    /**
+     * Whether the answers are equivalent. The programs hash differently, so they may assign a single client to
+     * different servers of the same pool.
+     */
     private boolean areAlike(Question question, Set<String> original, Set<String> weir) {
         if (original.equals(weir) || question.clients().size() > 1 || original.size() > 1 || weir.size() > 1) {
             return original.equals(weir);

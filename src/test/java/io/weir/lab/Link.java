@@ -48,8 +48,8 @@ public record Link(Host host, String device, Host other, String otherDevice) {
     }
 
     /**
-     * Puts an XDP program that passes everything on the first end: a veth wakes its peer for frames sent by XDP_TX only if
-     * the peer has one (for redirected frames GRO is enough).
+     * Attaches a pass-all XDP program to the first end. A veth delivers frames sent by XDP_TX only if the receiving end
+     * has an XDP program; for redirected frames, GRO is enough.
      */
     public Link takesFramesOfXdpTx() {
         Path program = host.lab().file("pass.o");

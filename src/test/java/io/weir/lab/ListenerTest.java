@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The choice of the listener for a connection, and of the source route by the client's address. */
+/** Tests how a connection's listener is chosen, and how the client's address selects a source route. */
 @LabTest
 class ListenerTest {
 
@@ -103,7 +103,7 @@ class ListenerTest {
 
     @ParameterizedTest(name = "{0}:{1} is served by {2}")
     @CsvSource({
-        Site.VIP_V4 + ", 80, web1", // a listener with a VIP has priority over one of an interface
+        Site.VIP_V4 + ", 80, web1", // a VIP listener takes precedence over an interface listener
         "192.0.2.1, 80, web3",
         "2001:db8::1, 80, web3",
         "192.0.2.1, 90, web2",
@@ -121,9 +121,9 @@ class ListenerTest {
 
     @ParameterizedTest(name = "{0} is led to {2}")
     @CsvSource({
-        "203.0.113.9, 192.0.2.1, web1", // no route: the default
+        "203.0.113.9, 192.0.2.1, web1", // no route matches, so the default targets serve
         "198.51.100.1, 192.0.2.1, web2",
-        "198.51.100.200, 192.0.2.1, web3", // the longer prefix
+        "198.51.100.200, 192.0.2.1, web3", // the longer prefix wins
         Site.CLIENT_V6 + ", 2001:db8::1, web1",
         "2001:db8:9::1, 2001:db8::1, web2"
     })
@@ -145,7 +145,7 @@ class ListenerTest {
             assertThat(answers).as("client %s", local).hasSize(1);
             servers.addAll(answers.keySet());
         }
-        // 40 clients all miss one of three servers only once in three million runs.
+        // The chance that none of the 40 clients reaches one of the three servers is one in three million.
         assertThat(servers).containsExactlyInAnyOrder("web1", "web2", "web3");
         Proof.say(
                 "session persistence: %d clients, 8 connections each, one server a client, %s in all",

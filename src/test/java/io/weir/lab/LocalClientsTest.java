@@ -37,7 +37,8 @@ class LocalClientsTest {
     static void build() {
         office = new Office(XdpMode.NATIVE);
         Backend.start(office.far, "far", SERVED);
-        // A UDP server on all addresses would answer a local client from the client's own address.
+        // Bind to each address: a wildcard UDP socket would answer a local client with the client's own address as its
+        // source.
         Stream.of(LOOPBACK, Office.BALANCER)
                 .flatMap(at -> at.both().stream())
                 .forEach(ip -> Backend.start(office.balancer, "lb", new InetSocketAddress(ip, SERVED)));

@@ -136,7 +136,7 @@ final class MockServer implements AutoCloseable {
         }
     }
 
-    /** Returns the rest of the dialogue. */
+    /** Sends the replies that precede any request, and returns the rest of the dialogue. */
     private List<Reply> greet(Socket socket) throws IOException {
         for (Reply reply :
                 dialogue.stream().takeWhile(first -> !first.followsRequest()).toList()) {
@@ -197,7 +197,10 @@ final class MockServer implements AutoCloseable {
         };
     }
 
-    /** Requests without an expected answer can arrive together with the next one, so they get no step. */
+    /**
+     * The replies to a check's steps. Steps that expect no answer are skipped, because their request can arrive
+     * together with the next one.
+     */
     private static Stream<Reply> steps(HealthCheck check) {
         return check.options().steps().stream()
                 .filter(step -> step.expect().isPresent())
@@ -205,7 +208,10 @@ final class MockServer implements AutoCloseable {
                         new Reply(step.send().isPresent(), example(step.expect().orElseThrow())));
     }
 
-    /** For a regular expression this is a guess: its first alternative without the operators. */
+    /**
+     * A text that matches the expected payload. For a regular expression, guesses the first alternative without its
+     * operators.
+     */
     private static String example(Payload expected) {
         String text = new String(expected.bytes(), ISO_8859_1);
         if (expected.form() == Payload.Form.REGEX) {
@@ -252,7 +258,7 @@ final class MockServer implements AutoCloseable {
         return new String(HexFormat.of().parseHex(hex), ISO_8859_1);
     }
 
-    /** New connections and datagrams are refused from now on. */
+    /** Closes the sockets, so that new connections and datagrams are refused. */
     @Override
     public void close() {
         udp.close();

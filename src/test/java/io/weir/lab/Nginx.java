@@ -57,7 +57,7 @@ final class Nginx {
         random.nextBytes(block);
         try (OutputStream out = Files.newOutputStream(lab.file(name))) {
             for (int i = 0; i < megabytes; i++) {
-                block[i % block.length] ^= (byte) (i + 1); // no two blocks are the same
+                block[i % block.length] ^= (byte) (i + 1); // makes every block different
                 checksum.update(block);
                 out.write(block);
             }

@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
  */
 final class Office implements AutoCloseable {
 
-    /** The two addresses of a host. */
+    /** The IPv4 and IPv6 addresses of a host. */
     record At(String v4, String v6) {
 
         String of(int family) {
@@ -79,7 +79,7 @@ final class Office implements AutoCloseable {
         behind(router, new At("10.80.1.1", "fd80:1::1"), far, FAR);
         behind(balancer, CONTAINERS_GATEWAY, container, CONTAINER);
         balancer.run("sysctl -qw net.ipv4.ip_forward=0 net.ipv4.conf.all.rp_filter=1");
-        // A deprecated address is not chosen for the host's own connections.
+        // Mark the addresses as deprecated, so that the host does not use them as the source of its own connections.
         for (At more : List.of(VIP, SPARE)) {
             balancer.run("ip addr add %s/32 dev eth0; ip addr add %s/128 dev eth0 nodad preferred_lft 0"
                     .formatted(more.v4(), more.v6()));

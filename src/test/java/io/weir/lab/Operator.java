@@ -16,15 +16,16 @@ import java.util.Random;
 import java.util.TreeMap;
 
 /**
- * Makes random changes through the Java API, as an operator would. Before each change, it records in a {@link StormLedger} which
- * servers a port may then lead to. It always leaves one usable target, because otherwise clients would rightly get no answer.
+ * Makes random changes through the Java API, as an operator would. Before each change, it records in a {@link
+ * StormLedger} which servers may answer on the port afterwards. It always leaves one usable target, so that every
+ * unanswered client is a real failure.
  */
 final class Operator {
 
-    /** The most proxies that one reload changes. */
+    /** The maximum number of proxies that one reload changes. */
     private static final int MOST_CHANGED = 6;
 
-    /** Longer than the test, so that no drain times out. */
+    /** The drain timeout. It is longer than the test, so that no drain times out. */
     private static final Duration DRAIN = Duration.ofMinutes(30);
 
     enum Action {
@@ -137,7 +138,7 @@ final class Operator {
         for (ProxyStatus status : balancer.status().proxies()) {
             proxies.put(status.proxy().listen().port() - firstPort, status.proxy());
         }
-        // Each port only once, because only the last state of a configuration is applied.
+        // Change each port only once, because a reload would apply only the last of several changes.
         for (int port : random.ints(1 + random.nextInt(MOST_CHANGED), 0, services.length)
                 .distinct()
                 .toArray()) {
@@ -214,7 +215,7 @@ final class Operator {
         services[port] = next;
     }
 
-    /** New targets or weights, at least one of them usable. A port that has a proxy can also lose it. */
+    /** Picks new targets or weights with at least one usable target, or removes the port's proxy. */
     private Service another(int port) {
         if (services[port].isListening() && random.nextInt(4) == 0) {
             return services[port].with(new int[servers]);

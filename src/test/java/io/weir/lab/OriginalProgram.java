@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.regex.Matcher;
 
 /**
- * Runs HAProxy or nginx in the foreground as one process. It gets a copy of the file without the lines about users, logs and other
- * files of its host.
+ * Runs HAProxy or nginx in the foreground as one process. It gets a copy of the configuration without host-specific
+ * lines, such as users, logs and file paths.
  */
 final class OriginalProgram {
 

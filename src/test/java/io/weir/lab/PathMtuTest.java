@@ -49,8 +49,8 @@ class PathMtuTest {
     private static final int MEGABYTES = 4;
 
     /**
-     * The subnet of a cable. Its left end has the address 1, its right end 2. The VIPs are the load balancer's address on its
-     * left cable.
+     * The subnet of a cable. The left end is host 1 and the right end is host 2. The VIPs are the load balancer's
+     * addresses on its left cable.
      */
     private record Subnet(String v4, String v6) {
         String v4(int host) {
@@ -73,7 +73,7 @@ class PathMtuTest {
     private static final Subnet CLIENTS = SUBNETS.getFirst();
     private static final Subnet SERVERS = SUBNETS.getLast();
 
-    /** The VIPs in full NAT, and the load balancer's addresses that the server sees then. */
+    /** The VIPs of the full NAT proxies, and the source addresses that the server sees in that mode. */
     private static final Office.At FULL_NAT = Office.SPARE;
 
     private static final Office.At SOURCE =

@@ -180,8 +180,8 @@ class PoolTest {
 
         assertThat(Stream.of(8007, 8020, 8029, 8007).map(PoolTest::ask)).containsOnly("web1");
         assertThat(reason("control", 1)).contains("keeps its stored clients");
-        // The entry shows the port of the latest connection. Connections within one kernel tick tie, so any of their
-        // ports may appear.
+        // The entry shows the port of the latest connection. Connections within one kernel tick have the same
+        // timestamp, so any of their ports may appear.
         assertThat(command("persistence"))
                 .anyMatch(line -> line.matches("ftp +192.0.2.10/32 +10.80.1.2:80(07|20|29) .*"));
 

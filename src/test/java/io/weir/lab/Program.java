@@ -24,8 +24,8 @@ public final class Program implements AutoCloseable {
     private Program(String what, Process process, boolean keepsOutput) {
         this.what = what;
         this.process = process;
-        // Reading a pipe would block a carrier of virtual threads, and two idle nodes could then starve the servers of
-        // a lab.
+        // Use platform threads: a virtual thread that reads a pipe blocks its carrier thread, so two idle nodes could
+        // starve the lab's servers.
         Thread reader = Thread.ofPlatform().daemon().start(() -> read(process.getErrorStream(), errors));
         this.readers = keepsOutput
                 ? List.of(reader, Thread.ofPlatform().daemon().start(() -> read(process.getInputStream(), output)))

@@ -48,8 +48,8 @@ class ProxyProtocolTest {
     private static final int BURST = 60;
 
     /**
-     * Firewall rules that let only SYNs through, so that all clients connect before the server's queue fills and drops
-     * SYNs.
+     * Firewall rules that let only SYNs through. All clients can then send their SYNs before the server's accept queue
+     * fills and the server starts to drop SYNs.
      */
     private static final String ONLY_SYNS = """
             table inet handshakes {

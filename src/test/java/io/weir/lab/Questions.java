@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 /** Chooses the questions for every port on which the original program or Weir listens. */
 final class Questions {
 
-    /** The number of evenly spaced entries that are tested from a longer list of clients or names. */
+    /** Longer lists of clients or names are sampled down to this many evenly spaced entries. */
     private static final int SAMPLE = 8;
 
     private static final List<IpAddress> LOOPBACK = List.of(IpAddress.parse("127.0.0.1"), IpAddress.parse("::1"));

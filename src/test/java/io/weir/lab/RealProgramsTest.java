@@ -61,7 +61,9 @@ class RealProgramsTest {
                 datagrams.at("/end/sum/lost_percent").asDouble());
     }
 
-    /** The receiver stops counting when it learns that the test is over. This message can overtake the last bytes. */
+    /**
+     * The totals can differ: the end-of-test message can overtake the last bytes, and the receiver then stops counting.
+     */
     private static void assertMoved(JsonNode result) {
         assertThat(result.at("/end/sum_sent/bytes").asLong()).isGreaterThanOrEqualTo(BYTES);
         assertThat(result.at("/end/sum_received/bytes").asLong()).isGreaterThan(BYTES / 10);

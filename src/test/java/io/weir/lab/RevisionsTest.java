@@ -149,8 +149,8 @@ class RevisionsTest {
 
         assertThat(api(2, "revisions/rollback", "{}")).contains("has been taken back already");
         assertThat(weir(2, "rollback", "1")).contains("revision 7 is in force on 1 node");
-        // Revisions replace the proxies in the node's file, so a missing access list that only this file mentions must
-        // not prevent the start.
+        // Revisions replace the proxies in the node's file. So if only that file mentions a missing access list, the
+        // node must still start.
         String withMissingList = PROXIES.replace(":mode", ":deny {:file \"" + lab.file("missing.txt") + "\"} :mode");
         begin(1, withMissingList, true).await(line -> line.contains("revision 7 by "));
         assertThat(servers()).containsOnly("web1");
@@ -223,7 +223,7 @@ class RevisionsTest {
         Await.until("both nodes know the interface", () -> apply(onBoth, "").contains("in force on 2 nodes"));
         assertThat(apply(PROXIES.replace(":port 80", ":port 80 :interfaces [\"eth0\"]"), ""))
                 .contains("in force on 2 nodes");
-        // The check finds an interface of this name, but no program can be attached to it.
+        // Replace the interface with a tun device. Validation still finds the name, but attaching the data path fails.
         HOSTS[2].run("ip link delete extra0 && ip tuntap add extra0 mode tun");
 
         Await.until(

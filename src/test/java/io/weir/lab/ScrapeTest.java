@@ -109,7 +109,8 @@ class ScrapeTest {
         Proof.say("%d scrapes while servers answered %s", scrapes.get() - SCRAPES, answers);
         for (int server = 1; server <= 2; server++) {
             assertThat(opened(after, server)).isEqualTo((double) answers.getOrDefault(Site.name(server), 0));
-            // at least SYN, ACK, the request, and FIN or RST; and an answer with the server's name
+            // each connection sends at least SYN, ACK, the request, and FIN or RST, and gets an answer with the
+            // server's name
             assertThat(after.value("lb_packets_total", directed(server, "forward")))
                     .isGreaterThanOrEqualTo(4 * opened(after, server));
             assertThat(after.value("lb_bytes_total", directed(server, "reverse")))

@@ -41,7 +41,7 @@ class ServersOnNodesTest {
     private static final Service DIRECT = new Service(DIRECT_VIP, 84, 84, ":mode :dsr");
     private static final List<Service> SERVICES = List.of(FULL_NAT, HAIRPIN, NAT, DIRECT);
 
-    /** More than the links' MTU, and less than that of the loopback interface. */
+    /** A payload larger than the links' MTU, but smaller than the loopback interface's MTU. */
     private static final String LARGE = "x".repeat(20_000);
 
     private static final int TIMEOUT_MS = 10_000;
@@ -78,12 +78,12 @@ class ServersOnNodesTest {
 
         connect(client, FULL_NAT);
         connect(second.host(), FULL_NAT);
-        connect(first.host(), first.at(), FULL_NAT); // without a bound address, the master would use the VIP
+        connect(first.host(), first.at(), FULL_NAT); // bind, or the master would use the VIP as its source
         connect(neighbour, HAIRPIN);
         connect(client, NAT);
         connect(client, DIRECT);
         Await.until("the backup has all connections as shadows", () -> {
-            askAll("at first"); // with direct return, UDP is confirmed a second after its first datagram
+            askAll("at first"); // direct return confirms a UDP flow only after a second, so keep asking
             return shadows(second) == open.size() || connections(second) > 0;
         });
         askAll("with shadows");
@@ -122,7 +122,7 @@ class ServersOnNodesTest {
         return new Node(host, at, new Weir(host, host.role()));
     }
 
-    /** A deprecated address is not chosen for the host's own connections. */
+    /** Adds the VIP as deprecated, so that the host does not use it as the source of its own connections. */
     private static void addVip(Host host, At vip, String device) {
         host.run("ip addr add %s/32 dev %s; ip addr add %s/128 dev %2$s nodad preferred_lft 0"
                 .formatted(vip.v4(), device, vip.v6()));
@@ -160,7 +160,9 @@ class ServersOnNodesTest {
                         keyring));
     }
 
-    /** Does what VRRP would. The server of the NAT proxy on the backup answers through the master. */
+    /**
+     * Moves the VIPs as VRRP would. The NAT proxy's server on the backup then routes its replies through the master.
+     */
     private void moveVips(Node from, Node to) {
         from.host().run("ip addr flush dev eth0 to %s; ip addr flush dev eth0 to %s".formatted(VIP.v4(), VIP.v6()));
         addVip(to.host(), VIP, "eth0");

@@ -162,7 +162,8 @@ class SniFaultTest {
                 assertThat(sni.reached(Site.VIP_V4, HELLO)).isEqualTo("exact");
             }
             long answered = sni.weir.verdict("syn_answered") - handshakes;
-            // Even a slow machine sends one batch of SYNs, which is more than the hello table can hold.
+            // Even a slow machine sends at least one batch of SYNs, and one batch is more than the hello table can
+            // hold.
             assertThat(answered).as("SYNs of the flood that have arrived").isGreaterThan(10_000);
             Proof.say(
                     "a flood of %d SYNs, %d answered; all %d handshakes beside them succeeded",

@@ -3,7 +3,10 @@ package io.weir.lab;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Records which servers each port may lead to: one bit for each server; 0 if the port has no proxy. */
+/**
+ * Records which servers may answer on each port, as a bit mask with one bit per server. The mask is 0 if the port has
+ * no proxy.
+ */
 final class StormLedger {
 
     private final List<List<Integer>> history = new ArrayList<>();

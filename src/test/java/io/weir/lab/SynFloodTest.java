@@ -213,7 +213,7 @@ class SynFloodTest {
                 conversation.seen();
                 succeeded.incrementAndGet();
             } catch (IOException failed) {
-                // a failed connection is missing in the count of successes
+                // a failure shows up as a missing success
             }
         }
         return null;

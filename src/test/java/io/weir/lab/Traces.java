@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/** Finds what a data path leaves in a kernel, by bpftool, tc, ip and sysctl. */
+/** Uses bpftool, tc, ip and sysctl to find what a data path leaves behind in the kernel. */
 final class Traces {
 
     private static final ObjectMapper JSON = new ObjectMapper();

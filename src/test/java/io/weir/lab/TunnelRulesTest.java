@@ -13,7 +13,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The rules that {@code weir backend} prints, on a server. The tunnel devices are left out, because a test kernel may lack them. */
+/**
+ * Tests the rules that {@code weir backend} prints by applying them to a server. The tunnel devices are left out,
+ * because a test kernel may lack them.
+ */
 @LabTest
 class TunnelRulesTest {
 

@@ -11,7 +11,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The built program on a host, used as an operator would use it: by its command line, a file and a pin path. */
+/**
+ * Runs the built program on a host as an operator would: through its command line, with a configuration file and a pin
+ * path.
+ */
 final class Weir {
 
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -27,7 +27,7 @@ class PackageTest {
     private Path directory;
 
     @Test
-    // only catches a hang; the test takes eight minutes beside other tests
+    // the timeout only catches a hang; the test takes eight minutes alongside other tests
     @Timeout(value = 15, unit = TimeUnit.MINUTES)
     void the_package_installs_serves_reloads_reboots_upgrades_and_purges_on_a_fresh_debian() throws Exception {
         // Each of the two tasks keeps one processor busy.

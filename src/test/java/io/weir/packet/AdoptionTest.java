@@ -31,9 +31,9 @@ class AdoptionTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void an_adopted_udp_flow_leaves_an_unavailable_target_even_if_its_last_check_time_is_unknown(Family family) {
+    void an_adopted_udp_flow_moves_off_an_unavailable_target_even_if_its_last_check_time_is_unknown(Family family) {
         run(family, story -> {
-            // a timestamp of 0 can appear to be in the future like this for weeks
+            // simulates an unset timestamp: jiffies wrap, so 0 can appear to be in the future for weeks
             long meaningless = story.path().tables().now() + 100L * Setup.HZ;
             assertThat(adopt(
                             story,
@@ -51,7 +51,7 @@ class AdoptionTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void adoption_skips_a_flow_that_has_ended_here_but_accepts_a_later_flow_of_the_same_port(Family family) {
+    void adoption_skips_a_locally_ended_flow_but_accepts_a_later_flow_from_the_same_port(Family family) {
         run(family, story -> {
             story.handshake();
             story.path().tables().end(story.key(CLIENT, VIP, TCP));
@@ -83,7 +83,7 @@ class AdoptionTest extends SurroundedTest {
     }
 
     @Test
-    void of_two_spliced_connections_on_one_port_the_later_one_is_kept() {
+    void the_later_of_two_spliced_connections_on_one_port_is_kept() {
         run(Family.V4, story -> {
             assertThat(adopt(story, TCP, State.ESTABLISHED, spliced(1, Setup.HZ / 4)))
                     .isEqualTo(FlowCommandAbi.ORDER_DONE);

@@ -25,7 +25,7 @@ final class BindingRace {
     private static final int ROUNDS = 2;
 
     private static final int SEGMENTS = 4;
-    private static final int SPINS = 5000; // bounded, since the other thread may have no processor
+    private static final int SPINS = 5000; // bounds the spin-wait, because the other thread may not be running
 
     private final DataPath path;
     private final List<Conversation> all = new ArrayList<>();

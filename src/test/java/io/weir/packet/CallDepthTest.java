@@ -18,9 +18,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Keeps a margin below the verifier's limits of 512 bytes of stack and 8 frames, for new code and other compilers. The
- * calculation follows {@code check_max_stack_depth} of Linux 6.1. A callback is added to the function that takes its
- * address, which is stricter than the kernel for timer callbacks.
+ * Keeps a margin below the verifier's limits of 512 bytes of stack and 8 frames, to allow for new code and other
+ * compilers. The calculation follows {@code check_max_stack_depth} of Linux 6.1. A callback counts as called by the
+ * function that takes its address; for timer callbacks, this is stricter than the kernel.
  */
 class CallDepthTest {
 
@@ -42,7 +42,7 @@ class CallDepthTest {
 
     private record Frame(String function, int bytes) {}
 
-    /** Calls from a program down to a function that calls no other. */
+    /** A call chain from a program down to a leaf function. */
     private record Chain(List<Frame> frames) {
 
         int bytes() {

@@ -198,7 +198,7 @@ final class Caller {
         story.client(bytes(0, 0)).dropped(HELLO_TAKEN);
     }
 
-    /** Sends a segment after which the name is not known yet. */
+    /** Sends a segment that does not complete the server name, and expects an acknowledgment. */
     void isAcknowledged(Packet segment, int upTo) {
         int room = options.scales() ? ((Hellos.ROOM - upTo) >> OFFERED_SCALE) + 1 : Hellos.ROOM - upTo;
         Tcp ack = new Tcp(vip.port(), port, ACK, cookie + 1, isn + 1 + upTo, room, NOTHING, NOTHING);
@@ -215,13 +215,16 @@ final class Caller {
         calls(story.client(segment).reading(outcome));
     }
 
-    /** Opens, and sends the hello in one segment. */
+    /** Completes the client's handshake, and sends the hello in one segment. */
     void calls() {
         opens();
         calls(hello(), Outcome.ROUTED);
     }
 
-    /** Opens and sends the hello in two segments, of which the first is acknowledged; the target answers. */
+    /**
+     * Completes the handshake and sends the hello in two segments. The data path acknowledges the first one, and the
+     * target answers.
+     */
     void isReplayed(int first) {
         opens();
         isAcknowledged(bytes(0, first), first);

@@ -184,7 +184,7 @@ final class ChoiceRows {
                 true);
     }
 
-    /** The network of a role. The bits after the prefix are set, because the data path must ignore them. */
+    /** A source route for a role's network. Its host bits are left set, to test that the data path ignores them. */
     private static Setup.SourceRoute route(Story story, int proxy, Role role, int bits4, int bits6, int group) {
         return new Setup.SourceRoute(proxy, role.address(story.family()), story.v4() ? bits4 : bits6, group, false);
     }

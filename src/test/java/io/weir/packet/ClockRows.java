@@ -9,7 +9,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 
-/** The clocks of two CPUs can differ by one tick. An entry that another CPU has just written must not look 49 days old. */
+/**
+ * Rows about clock skew. The clocks of two CPUs can differ by one tick, so an entry that another CPU has just written
+ * can be in the future. Its age must not wrap around to 49 days.
+ */
 final class ClockRows {
 
     private static final double AHEAD = -2;

@@ -90,7 +90,7 @@ class ClosedElsewhereTest extends SurroundedTest {
         runReplicating(family, story -> {
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, FIN | ACK));
-            report(story, peerFlow(story), TARGET_FIN); // an earlier connection of the client's port
+            report(story, peerFlow(story), TARGET_FIN); // this report is about an earlier connection from the same port
             assertFlow(story, State.ESTABLISHED, CLIENT_FIN);
             report(story, PeerFlows.aged(peerFlow(story), Duration.ZERO), TARGET_FIN);
             assertFlow(story, State.CLOSING, CLIENT_FIN | TARGET_FIN);
@@ -112,7 +112,7 @@ class ClosedElsewhereTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_whose_last_packet_arrived_before_its_replica_is_taken_over_and_probed(Family family) {
+    void a_flow_is_taken_over_and_probed_if_its_replica_arrives_after_its_last_packet(Family family) {
         for (int last : new int[] {RST, FIN | ACK}) {
             runReplicating(family, story -> {
                 story.path()
@@ -142,7 +142,7 @@ class ClosedElsewhereTest extends SurroundedTest {
     }
 
     @Test
-    void idle_local_flows_are_probed_too_on_request() {
+    void idle_local_flows_are_also_probed_if_requested() {
         runReplicating(Family.V4, story -> {
             story.handshake();
             assertThat(probesAfterSilence(story)).isZero();

@@ -20,7 +20,7 @@ import java.util.List;
 /** Rows about the ends of TCP flows: FIN, RST, and new connections with the same addresses. */
 final class ClosingRows {
 
-    /** enum flow_flag. */
+    /** Bits of enum flow_flag. */
     private static final int FIN_CLIENT = 1;
 
     private static final int FIN_TARGET = 2;
@@ -311,7 +311,7 @@ final class ClosingRows {
                 }));
     }
 
-    /** A target's packet that acknowledges the client's FIN. The FIN's packet had three bytes of data. */
+    /** A target's packet that acknowledges the client's FIN and the three data bytes sent with it. */
     private static Packet taking(Story story, int flags) {
         return story.tcp(TARGET, CLIENT, flags, Story.TARGET_ISN + 1, Story.CLIENT_ISN + 5);
     }

@@ -125,7 +125,7 @@ class CompletenessTest {
         return hook != Hook.EGRESS || !NOT_AT_EGRESS.containsKey(reason);
     }
 
-    /** Whether there is a row. Plain forwarding counts no reason, so any row without a reason proves it. */
+    /** Whether a row covers the reason. Plain forwarding counts no reason, so any row without reasons covers NONE. */
     private static boolean hasRow(Reason reason, Family family, Hook hook) {
         return Rows.all().stream()
                 .filter(row -> row.families().contains(family) && row.hooks().contains(hook))

@@ -15,12 +15,12 @@ import java.util.TreeSet;
  * @param reasons packets by reason, without zeros
  * @param targets counters by target and type, without zeros
  * @param connections active confirmed flows by "proxy to target"
- * @param flows the number of confirmed flows, with those that have ended until expiry takes them away
+ * @param flows the number of confirmed flows, including ended flows that expiry has not removed yet
  */
 public record Counters(
         Map<Reason, Long> reasons, Map<Integer, Map<Count, Long>> targets, Map<String, Long> connections, long flows) {
 
-    /** struct target_counters. */
+    /** The fields of struct target_counters. */
     public enum Count {
         PACKETS_FORWARD(TargetAbi.TargetCounters.PACKETS, 0),
         PACKETS_REPLY(TargetAbi.TargetCounters.PACKETS, 1),

@@ -31,7 +31,7 @@ import java.util.concurrent.TimeoutException;
  */
 public final class DataPath implements AutoCloseable {
 
-    /** struct __sk_buff.gso_size. */
+    /** The offset of gso_size in struct __sk_buff. */
     private static final int SKB_GSO_SIZE = 176;
 
     /**
@@ -57,7 +57,7 @@ public final class DataPath implements AutoCloseable {
     private Modes modes = Modes.NONE;
     private Pooling pooling = Pooling.NONE;
     private boolean forgetsSums;
-    private Counters last; // the counters after the last packet, valid while nothing else can have counted
+    private Counters last; // cached counters after the last packet; reset when they may have changed
     private long knownCount;
     private Map<String, Long> known = Map.of();
 
@@ -83,7 +83,7 @@ public final class DataPath implements AutoCloseable {
      */
     public record Outcome(Hook.Verdict verdict, byte[] frame, Counters changed) {}
 
-    /** Fills memory that a program could reuse from the previous packet with random bytes before each packet. */
+    /** Enables poisoning: before each packet, the programs' scratch memory is filled with random bytes. */
     public void poison() {
         poisoned = true;
     }
@@ -109,7 +109,9 @@ public final class DataPath implements AutoCloseable {
         }
     }
 
-    /** Gives this host an address during some steps. The maps do not change, as when the node's process is dead. */
+    /**
+     * Adds an address to this host while the steps run. The maps are not updated, as if the node's process were dead.
+     */
     void withLocalAddress(IpAddress address, Runnable steps) {
         surroundings.change("ip route add local " + address + " dev lo table local");
         try {
@@ -129,7 +131,7 @@ public final class DataPath implements AutoCloseable {
     /** Runs expiry as often as possible until the work completes. Throws if the work fails. */
     void expireDuring(CompletableFuture<?> work) throws Exception {
         while (!work.isDone()) {
-            objects.startExpiry(); // each start brings the next slice forward
+            objects.startExpiry(); // restarting the timer makes it scan the next slice sooner
             try {
                 work.get(2, TimeUnit.MILLISECONDS);
             } catch (TimeoutException goesOn) {
@@ -224,8 +226,8 @@ public final class DataPath implements AutoCloseable {
     }
 
     /**
-     * Set this if the programs will resize packets. The kernel then discards the NIC's checksum, but a test run would
-     * still compare it.
+     * Set this if the programs will resize packets. A resize makes the kernel discard the NIC's checksum, but a test
+     * run would still verify that checksum and fail.
      */
     public void forgetSums(boolean forgets) {
         forgetsSums = forgets;
@@ -311,7 +313,10 @@ public final class DataPath implements AutoCloseable {
         return counts;
     }
 
-    /** Reading this map is slow, so it is only read when the number of connections has changed. */
+    /**
+     * The active connections by proxy and target. The map is slow to read, so it is reread only when the number of
+     * connections has changed.
+     */
     private Map<String, Long> connections(Map<Integer, Map<Counters.Count, Long>> targets) {
         long count = targets.values().stream()
                 .mapToLong(counts -> counts.getOrDefault(Counters.Count.CONNECTIONS, 0L))
@@ -323,7 +328,7 @@ public final class DataPath implements AutoCloseable {
         return known;
     }
 
-    /** The active flows of a proxy to a target. */
+    /** The number of active flows from a proxy to a target. */
     public long active(int proxy, int target) {
         BpfMap map = objects.map(MapShape.CONNECTIONS);
         try (Arena arena = Arena.ofConfined()) {

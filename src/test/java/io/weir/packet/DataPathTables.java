@@ -51,7 +51,7 @@ public final class DataPathTables implements AutoCloseable {
 
     private static final int WAY_BITS = 5;
 
-    /** Jiffies in the unit of {@code flow.hop_checked}. */
+    /** The number of jiffies per unit of {@code flow.hop_checked}. */
     private static final int MOMENT = 32;
 
     private final BpfObjects objects;
@@ -112,7 +112,7 @@ public final class DataPathTables implements AutoCloseable {
         return new Tables(flows, halfOpen, totals, pieces, shadows);
     }
 
-    /** The number of records in a state, by its number. */
+    /** The number of records in the given state. */
     public long count(Tables.State state) {
         long[] count = {0};
         records(record -> count[0] += record.number(FlowAbi.Flow.STATE) == state.ordinal() ? 1 : 0);
@@ -177,7 +177,9 @@ public final class DataPathTables implements AutoCloseable {
                 seconds(now - FlowAbi.Flow.CREATED.get(record.flow())));
     }
 
-    /** A flow that has ended may stand beside another one with the same addresses. */
+    /**
+     * Reads a confirmed record. A replaced flow may still be in the table next to a live flow with the same addresses.
+     */
     private void readConfirmed(
             Stored record, Map<Tables.Key, Tables.Flow> flows, Map<Tables.Key, Tables.Totals> totals, long now) {
         boolean gone = record.number(FlowAbi.Flow.STATE) == Tables.State.REPLACED.ordinal();
@@ -214,14 +216,14 @@ public final class DataPathTables implements AutoCloseable {
         };
     }
 
-    /** The number of confirmed flows that expiry uses. */
+    /** The number of confirmed flows, as expiry has counted them. */
     public long flowCount() {
         try (Arena arena = Arena.ofConfined()) {
             return NodeAbi.Expiry.FLOWS.get(expiry(arena));
         }
     }
 
-    /** Sets the number of confirmed flows that expiry uses, all of TCP. Call it before expiry starts. */
+    /** Overrides expiry's count of confirmed flows, and treats them all as TCP. Call it before expiry starts. */
     void pretend(long flows) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment expiry = expiry(arena);
@@ -270,7 +272,7 @@ public final class DataPathTables implements AutoCloseable {
         earlier(FlowAbi.Flow.HOP_CHECKED, flow, jiffies / MOMENT);
     }
 
-    /** Pauses expiry during the work. Buckets are written whole, which would undo a concurrent removal. */
+    /** Pauses expiry during the work, because writing back a whole bucket would undo a concurrent removal. */
     private void whileExpiryRests(Runnable work) {
         try (Arena arena = Arena.ofConfined();
                 MappedArray settings = map(MapShape.SETTINGS).map()) {
@@ -316,12 +318,12 @@ public final class DataPathTables implements AutoCloseable {
         }
     }
 
-    /** Empties the flow table alone. */
+    /** Empties only the flow table. */
     void clearFlows() {
         buckets((index, bucket) -> map(MapShape.FLOWS).update(number(index), bucket.fill((byte) 0)));
     }
 
-    /** Ends a flow as an operator does, by the key of the client's packets. Returns whether there was one. */
+    /** Ends the flow with this client-side key, as an operator would. Returns whether the flow existed. */
     boolean end(Tables.Key key) {
         return order(key, order -> FlowCommandAbi.FlowOrder.WORK.set(order, FlowCommandAbi.ORDER_END))
                 == FlowCommandAbi.ORDER_DONE;

@@ -76,7 +76,7 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void an_rst_does_not_reach_the_next_connection_of_the_source_port(Family family) {
+    void an_rst_does_not_reach_the_next_connection_that_reuses_the_source_port(Family family) {
         run(family, story -> {
             story.forwardBy(FullNatRows.FULL_NAT);
             Translated first = Translated.usual(story).connects();
@@ -102,7 +102,7 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_syn_ack_is_forwarded_because_a_peer_may_own_the_next_connection_of_the_port(Family family) {
+    void a_syn_ack_is_forwarded_because_it_may_belong_to_a_new_connection_on_a_peer(Family family) {
         run(family, story -> {
             story.handshake();
             delete(story);

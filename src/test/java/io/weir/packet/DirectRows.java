@@ -21,7 +21,10 @@ import java.net.InetSocketAddress;
 import java.nio.channels.SocketChannel;
 import java.util.List;
 
-/** Rows about a target that has another connection of the client's port: an earlier one, or one with the client directly. */
+/**
+ * Rows about a target that already has another connection from the same client port: an earlier one, or a direct one
+ * that bypasses Weir.
+ */
 final class DirectRows {
 
     private static final int DIRECT_ISN = 777;
@@ -131,7 +134,7 @@ final class DirectRows {
         return story.tcp(TARGET, CLIENT, SYN | ACK, 5, DIRECT_ISN + 1);
     }
 
-    /** A segment without data, with numbers of another connection. */
+    /** A segment without data that has the sequence numbers of another connection. */
     private static Packet bare(Story story, Role from, Role to, int flags) {
         return Packet.between(
                 story.family(),

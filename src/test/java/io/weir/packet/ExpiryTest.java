@@ -76,7 +76,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_silent_flow_continues_with_a_late_answer(Family family) {
+    void a_late_answer_reactivates_a_silent_flow(Family family) {
         run(family, story -> {
             story.handshake();
             story.later(Setup.ESTABLISHED_SECONDS + 1);
@@ -117,7 +117,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_packet_after_a_udp_timeout_starts_a_new_connection_to_the_same_target(Family family) {
+    void a_packet_after_a_udp_timeout_starts_a_new_flow_to_the_same_target(Family family) {
         run(family, story -> {
             story.node(setup -> setup.withTotals().withEvents());
             story.exchange();
@@ -181,7 +181,7 @@ class ExpiryTest extends SurroundedTest {
             story.client(syn)
                     .ending(TARGET)
                     .counting(Count.SYNS)
-                    .sent(story.forwarded(syn)); // the silent flow has ended already
+                    .sent(story.forwarded(syn)); // the silent flow has already ended
             Packet synAck = story.synAck(TARGET, OTHER_CLIENT);
             story.target(synAck).sent(story.returned(synAck, VIP, OTHER_CLIENT));
             Packet ack = story.tcp(OTHER_CLIENT, VIP, ACK);
@@ -325,7 +325,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void handshakes_that_were_not_completed_count_against_their_target(Family family) {
+    void incomplete_handshakes_count_as_failures_of_their_target(Family family) {
         run(family, story -> {
             Packet syn = story.syn(CLIENT, VIP);
             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
@@ -365,7 +365,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void flows_of_a_proxy_at_a_target_are_counted_until_they_end(Family family) {
+    void flows_are_counted_per_proxy_and_target_until_they_end(Family family) {
         run(family, story -> {
             int target = Setup.index(TARGET, family);
             story.node(setup -> setup.with(Setup.vip(OTHER_VIP, family, Setup.OTHER_PROXY, Setup.GROUP)));

@@ -76,7 +76,7 @@ class FlowRaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void no_handshake_evicts_another_while_there_is_room(Family family) {
+    void no_handshake_evicts_another_while_the_bucket_has_free_slots(Family family) {
         int each = family == Family.V4 ? 15 : 7;
         assertThat(roundsByHandshakes(family, each, each)).isEqualTo(Map.of(2L * each, ROUNDS));
     }
@@ -90,7 +90,7 @@ class FlowRaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_datagram_opens_no_second_flow_while_another_processor_confirms_the_first(Family family) {
+    void a_datagram_does_not_duplicate_a_flow_that_another_processor_is_confirming(Family family) {
         Packet request = Packet.between(
                 family, Role.CLIENT, Role.VIP, new Transport.Udp(1, Role.VIP.port(), true, new byte[20]));
         List<byte[]> frames = IntStream.rangeClosed(1, 7)
@@ -183,7 +183,7 @@ class FlowRaceTest {
         Thread.ofPlatform().start(work);
     }
 
-    /** The number of client ports that keeps the buckets full. */
+    /** The number of client ports needed to keep the buckets full. */
     private static int ports(Family family) {
         return 32 * (family == Family.V4 ? 30 : 15) / TARGETS.size();
     }
@@ -200,7 +200,7 @@ class FlowRaceTest {
         return setup;
     }
 
-    /** The packets of a client's port. */
+    /** The packets of the connection from one client port. */
     private static List<Passage> connection(Family family, Role client, int port) {
         Role target = TARGETS.get(client);
         List<Passage> passages = new ArrayList<>();

@@ -248,14 +248,14 @@ final class ForwardRows {
                 .counting(reason);
     }
 
-    /** The packet as it leaves to a next hop whose MAC the kernel finds and writes. */
+    /** The expected packet when the kernel resolves the next hop's MAC and writes it. */
     private static Packet byNeighbour(Packet packet) {
         return packet.with(Mac.NONE, Mac.NONE).withHops(packet.hops() - 1);
     }
 
     /**
-     * A row about data in both directions that the kernel's stack must forward. The stack would drop packets with the VIP as
-     * their source as forged.
+     * A row in which the kernel's stack must forward data in both directions. Replies stay untranslated on the way in,
+     * because the stack would drop packets from the VIP as forged.
      */
     private static Row obstructed(String sentence, Reason reason, UnaryOperator<Packet> change) {
         return Row.of(sentence, story -> {

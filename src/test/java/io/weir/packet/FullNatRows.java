@@ -168,7 +168,7 @@ final class FullNatRows {
                     Translated itself = Translated.usual(story).of(TARGET).fromPort(40_000);
                     itself.begins();
                     Packet synAck = itself.reply(story.synAck(TARGET, TARGET));
-                    // Step counts any packet to the target's address as a request.
+                    // Correct the expected counters: Step counts any packet to the target's address as a request.
                     int bytes = synAck.network().length;
                     story.target(synAck)
                             .counting(TARGET, Count.PACKETS_FORWARD, -1)
@@ -316,7 +316,7 @@ final class FullNatRows {
                         .counting(Reason.FLOW_PENDING));
     }
 
-    /** A packet is counted for its target before its route is known. */
+    /** Expects that the packet is counted for its target, because counting happens before the route lookup. */
     static Step told(Story story, Packet packet, Role target) {
         return story.client(packet)
                 .counting(target, Count.PACKETS_FORWARD)

@@ -53,7 +53,7 @@ final class GuardRows {
                             story.client(api.tagged(0, 0)).dropped(Reason.LOOPBACK);
                             story.client(api.tagged(0, 0, 0)).dropped(Reason.LOOPBACK);
                             story.client(api.tagged(0, 0, 0, 0, 0)).dropped(Reason.LOOPBACK);
-                            // the VLAN tag belongs to another interface
+                            // a non-zero VLAN ID means that the packet is for another interface
                             story.client(api.tagged(0, 7, 0)).passed(Reason.NOT_IP);
                         })
                         .counting(Reason.LOOPBACK, Reason.NOT_IP),
@@ -167,7 +167,7 @@ final class GuardRows {
         return story.tcp(CLIENT, VIP, flags).outOf(CLIENT.address(story.family()), port);
     }
 
-    /** The target answers the SYN of a client's port. */
+    /** The target answers a SYN from the given client port. */
     private static void answered(Story story, int port) {
         Packet synAck = story.synAck(TARGET, CLIENT).toward(CLIENT.address(story.family()), port);
         story.leaves(story.target(synAck), story.returned(synAck));

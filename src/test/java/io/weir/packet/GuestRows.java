@@ -96,7 +96,7 @@ final class GuestRows {
                         .cramped());
     }
 
-    /** A handshake whose flow finds the table full. Returns its last packet. */
+    /** Runs a handshake while the flow table is full, and returns its last packet. */
     private static Packet withoutRoom(Story story) {
         Packet syn = story.syn(OTHER_CLIENT, VIP);
         story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));

@@ -20,15 +20,18 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Two processors each get a copy of the SYN-ACK and the ACK of the same connections. The first handles them at XDP, which reads the
- * record without the lock. The second does the same, or handles them at TC, which has only the general pipeline.
+ * Two processors each get a copy of the SYN-ACK and the ACK of the same connections. The first handles them at XDP,
+ * whose fast path reads the record without the lock. The second uses either XDP too, or TC, which has no fast path.
  */
 @KernelTest
 class HandshakeRaceTest {
 
     private static final int ROUNDS = 400;
 
-    /** Few enough ports that one bucket also has room for IPv6 flows and for a duplicate that is picked up. */
+    /**
+     * The number of client ports. It is small enough that one bucket holds all flows, even in IPv6, plus a duplicate
+     * that is adopted mid-stream.
+     */
     private static final int PORTS = 7;
 
     private static final Duration PATIENCE = Duration.ofMillis(1);

@@ -314,7 +314,7 @@ final class HandshakeRows {
         story.answers(synAck);
     }
 
-    /** A SYN, and a SYN-ACK that arrives on the wrong interface. */
+    /** Sends a SYN, then a SYN-ACK that arrives on the wrong interface. */
     static void unproven(Story story) {
         Packet syn = story.syn(CLIENT, VIP);
         story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
@@ -352,7 +352,7 @@ final class HandshakeRows {
                 0);
     }
 
-    /** The number of flows in a bucket. */
+    /** The number of flows that fit into a bucket. */
     static int room(Story story) {
         return story.family() == Family.V4 ? 30 : 15;
     }

@@ -59,7 +59,10 @@ final class HelloModel {
                 || ServerName.in(ProxyHeader.skipped(read())).isPresent();
     }
 
-    /** Whether the data path may connect to a target already. It can detect early that the bytes match no route. */
+    /**
+     * Whether the data path may already connect to a target. It may do so early, once it can tell that the bytes match
+     * no route.
+     */
     boolean mayCall() {
         return mustCall() || (whole() > 0 && Tenants.targetOf(stream) == OTHER_TARGET);
     }

@@ -159,7 +159,7 @@ class HelloTest extends SurroundedTest {
             for (forger.port = 30_000; forger.port < 45_000; forger.port++) {
                 forger.isn = 1_000_000 + random.nextInt(1 << 30);
                 forger.cookie = Tcp.in(pass(forger.syn())).sequence() + (1 << 30);
-                // only a few, because one guess in 2^24 matches the previous period's cookie
+                // forge only a few ACKs, because one guess in 2^24 matches the previous period's cookie
                 if (forger.port % 200 < 2) {
                     pass(forger.hello());
                 }
@@ -206,7 +206,7 @@ class HelloTest extends SurroundedTest {
             Caller calling = reading.next();
             Caller repeating = calling.next();
             int end = reading.stream.length;
-            // Run these in sequence, because two evicted connections may be remembered in the same slot.
+            // Test the evictions one after another, because the records of two evicted connections could share a slot.
             givesWayAfter(reading, 50, () -> {});
             story.client(reading.bytes(50, end)).answered(Reason.CONNECTION_UNKNOWN, reading.reset());
 
@@ -319,7 +319,7 @@ class HelloTest extends SurroundedTest {
 
     private record Part(int from, int to) {}
 
-    /** The target must get all bytes at once: no time passes, and nothing else is sent. */
+    /** Sends the parts of a hello. The target must get all bytes without any timer firing or further packet. */
     private Outcome arrives(Random random, byte[] hello, List<Part> parts) {
         Conversation conversation = open(random, hello);
         parts.forEach(part -> conversation.send(part.from(), part.to()));
@@ -329,7 +329,7 @@ class HelloTest extends SurroundedTest {
         return countedOnce(conversation);
     }
 
-    /** Without further losses, both streams must arrive to their ends. */
+    /** Closes the connection. With no further losses, both streams must arrive completely. */
     private static Outcome closes(Conversation conversation, int length) {
         for (int round = 0; round < 20 && !conversation.isClosed(); round++) {
             if (round > 1) {

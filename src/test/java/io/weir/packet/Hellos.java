@@ -40,7 +40,7 @@ final class Hellos {
     private static final List<Field> TIMES =
             Stream.of("since", "due", "woken").map(HelloLayouts.HELLO::field).toList();
 
-    /** enum hello_outcome, in its order. */
+    /** The values of enum hello_outcome, in the same order. */
     enum Outcome {
         ROUTED,
         UNKNOWN_NAME,
@@ -70,7 +70,7 @@ final class Hellos {
         BpfMap map = objects.map(MapShape.HELLO_STATE);
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment state = map.element(arena);
-            HelloLayouts.STATE.field("key").set(state, 0, 0x5eed); // so that a run can be repeated
+            HelloLayouts.STATE.field("key").set(state, 0, 0x5eed); // a fixed key makes runs repeatable
             map.update(Installation.number(0, arena), state);
         }
         DelayedBinding.start(objects);
@@ -139,7 +139,8 @@ final class Hellos {
     }
 
     /**
-     * Ages the timestamp at which a target declined SACK. One day of test jiffies wraps around, as in the data path.
+     * Ages the timestamp at which a target declined SACK. A day in test jiffies overflows 32 bits, so it is truncated
+     * as in the data path.
      */
     void ageSackByDays(double days) {
         Field seen = HelloLayouts.TARGET_OPTIONS.field("sack_seen");

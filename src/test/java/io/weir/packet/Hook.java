@@ -42,7 +42,7 @@ public enum Hook {
         throw new AssertionError(this + " returned " + action);
     }
 
-    /** The hook for packets of clients in a row about this hook. */
+    /** The hook at which client packets arrive when a row tests this hook. */
     public Hook forClients() {
         return this == EGRESS ? INGRESS : this;
     }

@@ -130,7 +130,7 @@ final class IcmpRows {
                             .ending(TARGET)
                             .counting(OTHER_TARGET, Count.SYNS)
                             .sent(story.forwarded(syn, OTHER_TARGET));
-                    // An error that quotes the client's answer belongs to the new, half-open flow.
+                    // An ICMP error that quotes the SYN-ACK sent to the client belongs to the new, half-open flow.
                     Packet synAck = story.synAck(OTHER_TARGET, CLIENT);
                     Packet error = error(story, ROUTER, VIP, synAck.outOf(VIP), Integer.MAX_VALUE);
                     story.client(error)

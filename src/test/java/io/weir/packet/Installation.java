@@ -34,7 +34,7 @@ final class Installation {
     /** The size of the smallest target table that has a member list. */
     private static final int LISTED = 64;
 
-    /** The distance between two target tables, so that each member list has room for all targets. */
+    /** The distance between two target tables. It is large enough that each member list can hold all targets. */
     private static final int ROOM = 1024;
 
     private final BpfObjects objects;
@@ -105,7 +105,7 @@ final class Installation {
         NodeAbi.Settings.SEED.set(settings, Integer.toUnsignedLong(setup.seed()));
         Set<Optional<IpAddress>> addresses =
                 setup.listeners().stream().map(Setup.Listener::address).collect(Collectors.toSet());
-        // A removed listener may have left half-open flows.
+        // Keep the previous VIPs in the filter, because a removed listener may have left half-open flows.
         VipFilter filter =
                 VipFilter.of(Stream.concat(addresses.stream(), before.stream()).toList());
         for (int word = 0; word < NodeAbi.Settings.NO_VIPS.count(); word++) {
@@ -201,8 +201,8 @@ final class Installation {
                 for (Family family : Family.values()) {
                     Setup.Slice of = new Setup.Slice(group, family);
                     List<Integer> slots = setup.slots().getOrDefault(of, List.of());
-                    // Repeat the slots, because small tables have no member list. This does not change which target is
-                    // chosen.
+                    // Repeat the slots until the table is large enough to have a member list. This does not change
+                    // which target is chosen.
                     int times = slots.isEmpty() ? 0 : Math.ceilDiv(LISTED, slots.size());
                     ServiceAbi.Group.OFFSET.set(slice, offset);
                     ServiceAbi.Group.SIZE.set(slice, slots.size() * times);
@@ -308,13 +308,13 @@ final class Installation {
         }
     }
 
-    /** The bits of enum port_bit. */
+    /** Writes the enum port_bit flags of each listener port. */
     private void ports(Setup setup, Arena arena) {
         Map<Integer, Integer> bits = new HashMap<>();
         for (Setup.Listener listener : setup.listeners()) {
             for (Protocol protocol : listener.protocols()) {
                 int own = protocol == Protocol.TCP ? 1 : 2;
-                // the listener's targets may reply from these ports
+                // for a port range, also set the reply bit, because targets may reply from these ports
                 int all = listener.ports().isOnePort() ? own : own | own << 2;
                 for (int port = listener.port(); port <= listener.lastPort(); port++) {
                     bits.merge(port, all, (a, b) -> a | b);

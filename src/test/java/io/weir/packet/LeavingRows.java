@@ -177,7 +177,7 @@ final class LeavingRows {
                             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
                             Packet data = story.tcp(TARGET, CLIENT, ACK);
                             story.target(data).passed(Reason.NOT_SERVICE);
-                            // the only target is used, because the earlier connection may have ended by now
+                            // there is no other target, so retry this one: the direct connection may have ended by now
                             story.client(syn).sent(story.forwarded(syn));
                             story.weights(TARGET, OTHER_TARGET);
                             story.client(syn)
@@ -187,12 +187,12 @@ final class LeavingRows {
                         .counting(Reason.NOT_SERVICE));
     }
 
-    /** The target takes no new connections; all go to the other one. */
+    /** Takes TARGET out of service, so that all new connections go to OTHER_TARGET. */
     static void leave(Story story) {
         story.node(setup -> setup.sending(Setup.GROUP, OTHER_TARGET).withholding(false, TARGET));
     }
 
-    /** The client opens a connection, and the other target answers. */
+    /** The client opens a connection, and OTHER_TARGET answers. */
     private static void begin(Story story) {
         Packet syn = story.syn(CLIENT, VIP);
         story.client(syn).counting(OTHER_TARGET, Count.SYNS).sent(story.forwarded(syn, OTHER_TARGET));

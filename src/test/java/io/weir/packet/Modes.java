@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The modes of all listeners. They overwrite what {@link Installation} has written.
+ * The modes of all listeners. They overwrite the values written by {@link Installation}.
  *
  * @param flags the bits of {@code enum service_flag}
  * @param sources the hosts whose addresses the listeners use as source addresses
@@ -79,7 +79,7 @@ public record Modes(int flags, List<Role> sources, int ports, int share, int sha
                     .forEach((field, value) -> settings.writeInt(0, field.offset(), value));
             for (int word = 0;
                     word < NodeAbi.Settings.NO_VIPS.count();
-                    word++) { // Installation writes no source address
+                    word++) { // clears the VIP filter, which lacks the source addresses
                 settings.writeInt(0, NodeAbi.Settings.NO_VIPS.offset() + 4L * word, 0);
             }
             List.of(MapShape.SERVICES, MapShape.RANGES).forEach(name -> listeners(objects.map(name), numbers, arena));

@@ -8,10 +8,10 @@ import static io.weir.packet.Transport.ACK;
 import java.util.List;
 import java.util.Map;
 
-/** Rows that check that neither end of a spliced flow is offered TCP options that the other end declines. */
+/** Rows about TCP options on spliced flows: neither end may be offered an option that the other end declines. */
 final class OfferRows {
 
-    /** The options of a Linux SYN cookie reply to a SYN without timestamps. */
+    /** The options in the SYN-ACK that Linux sends with a SYN cookie, if the SYN had no timestamps. */
     private static final SynOptions BY_COOKIE = new SynOptions(1460, false, ABSENT);
 
     private OfferRows() {}

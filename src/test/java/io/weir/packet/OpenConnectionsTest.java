@@ -56,7 +56,7 @@ class OpenConnectionsTest extends SurroundedTest {
     }
 
     @Test
-    void a_reset_connection_is_not_open_unless_it_continues() {
+    void a_reset_connection_is_not_open_unless_more_traffic_follows() {
         run(Family.V4, story -> {
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, RST));
@@ -70,7 +70,7 @@ class OpenConnectionsTest extends SurroundedTest {
     }
 
     @Test
-    void an_idle_tcp_connection_is_open_until_it_is_forgotten() {
+    void an_idle_tcp_connection_is_open_until_its_record_is_removed() {
         run(Family.V4, story -> {
             story.handshake();
             awaitSilent(story, TCP, Setup.ESTABLISHED_SECONDS);
@@ -103,10 +103,10 @@ class OpenConnectionsTest extends SurroundedTest {
         });
     }
 
-    /** A target has slots for two proxies, so the third is counted in the hash map. */
+    /** A target has counter slots for two proxies, so the third proxy is counted in the hash map. */
     @ParameterizedTest
     @EnumSource(names = {"XDP", "INGRESS"})
-    void proxies_with_the_same_target_have_their_own_connections_and_traffic(Hook hook) {
+    void proxies_that_share_a_target_count_connections_and_traffic_separately(Hook hook) {
         List<Role> clients = List.of(CLIENT, OTHER_CLIENT, FAR_CLIENT);
         List<Role> vips = List.of(VIP, OTHER_VIP, ANYWHERE);
         run(Family.V4, hook, Row.ROOMY, story -> {

@@ -234,8 +234,8 @@ public record Packet(
     }
 
     /**
-     * The header's length field: units of 8 bytes without the first, or for the authentication header units of 4 bytes without
-     * the first two (RFC 4302).
+     * The value of an extension header's length field: its size in 8-byte units minus 1, or for the authentication
+     * header in 4-byte units minus 2 (RFC 4302).
      */
     private static int lengthOf(Extension header) {
         int bytes = header.body.length + 2;

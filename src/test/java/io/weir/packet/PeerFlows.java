@@ -45,7 +45,7 @@ public final class PeerFlows {
                 flow.protocol().number());
     }
 
-    /** The number of its proxy. */
+    /** The ID of the flow's proxy. */
     public static int proxy(FlowRecord flow) {
         return flow.proxy().equals(Setup.OTHER_PROXY_NAME) ? Setup.OTHER_PROXY : Setup.PROXY;
     }

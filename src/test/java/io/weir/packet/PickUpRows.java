@@ -18,13 +18,13 @@ import java.util.List;
 /** Rows about connections that the data path first sees after their handshake, or when one end has already closed. */
 final class PickUpRows {
 
-    /** enum flow_flag. */
+    /** Bits of enum flow_flag. */
     private static final int FIN_CLIENT = 1;
 
     private static final int FIN_TARGET = 2;
     private static final int OVER = 16;
 
-    /** The acknowledgment of a FIN whose packet had three bytes of data. */
+    /** The acknowledgment number for the client's FIN and the three data bytes sent with it. */
     private static final int BEHIND_FIN = Story.CLIENT_ISN + 5;
 
     private PickUpRows() {}

@@ -216,7 +216,7 @@ final class PromotionRows {
                             story.handshake();
                             story.later(5);
                             story.answers(story.tcp(TARGET, CLIENT, RST));
-                            story.carriedByPeer(CLIENT, VIP, OTHER_TARGET, TCP); // a closing flow is not given up
+                            story.carriedByPeer(CLIENT, VIP, OTHER_TARGET, TCP); // a closing flow stays local
                             story.asks(story.tcp(CLIENT, VIP, ACK));
                         })
                         .everywhere());

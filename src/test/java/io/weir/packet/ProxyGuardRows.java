@@ -26,8 +26,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Rows that check that a flow with a PROXY header forwards no packet that could open a new connection at a target whose
- * socket is gone.
+ * Rows about guard probes. If the target's socket is gone, a flow with a PROXY header must not forward any packet that
+ * could open a new connection there.
  */
 final class ProxyGuardRows {
 
@@ -180,7 +180,7 @@ final class ProxyGuardRows {
         return story.tcp(TARGET, CLIENT, flags, TARGET_ISN + 1, acknowledgment);
     }
 
-    /** Expects that an empty SYN-ACK without options leaves in place of the packet. */
+    /** Expects that the packet is replaced by an empty SYN-ACK without options. */
     private static void expectGuardProbe(Story story, Packet packet) {
         int sequence = ((Tcp) packet.transport()).sequence();
         Packet probe = new Headed(story, NOTHING).request(SYN | ACK, sequence, NOTHING, NOTHING);

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/** Headers of the PROXY protocol, as a balancer in front sends them before a hello. */
+/** Builds PROXY protocol headers, as an upstream load balancer sends them before a hello. */
 final class ProxyHeader {
 
     private static final String V2_SIGNATURE = "\r\n\r\n\0\r\nQUIT\n";
@@ -36,7 +36,7 @@ final class ProxyHeader {
                 .array();
     }
 
-    /** The bytes that follow a whole header; all of them if there is none. */
+    /** Returns the bytes after a complete header, or the whole stream if it has no such header. */
     static byte[] skipped(byte[] stream) {
         String text = new String(stream, ISO_8859_1);
         int end = 0;

@@ -176,7 +176,7 @@ final class ProxyProtocolRows {
                                     .dropped(Reason.HEADER_PENDING);
                             story.later(0.2);
                             headed.sendsHeader(ACK, NOTHING);
-                            story.later(100); // longer than a handshake may take
+                            story.later(100); // longer than the handshake timeout
                             headed.isAccepted().sendsHeader(ACK, NOTHING).isAcknowledged();
                         })
                         .everywhere()

@@ -20,7 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Rows about data for users: totals of each flow, and events. */
+/** Rows about the data that is reported to user space: per-flow totals and events. */
 final class RecordRows {
 
     private RecordRows() {}

@@ -153,7 +153,8 @@ final class RefusalRows {
                 Row.of("headers that end too early pass", story -> {
                             byte[] whole = story.syn(CLIENT, VIP).frame();
                             int network = story.v4() ? 20 : 40;
-                            // The kernel passes no packet to a TC program that is shorter than an IP header.
+                            // These lengths include the IP header, because the kernel passes no shorter packet to a TC
+                            // program.
                             for (int length : new int[] {14 + network, 14 + network + 19, whole.length - 1}) {
                                 truncated(story, Arrays.copyOf(whole, length));
                             }
@@ -164,7 +165,7 @@ final class RefusalRows {
                             Packet syn = story.syn(CLIENT, VIP);
                             int network = 14;
                             int transport = network + (story.v4() ? 20 : 40);
-                            truncated(story, patched(syn, network, story.v4() ? 0x65 : 0x40)); // version
+                            truncated(story, patched(syn, network, story.v4() ? 0x65 : 0x40)); // the wrong IP version
                             truncated(story, patched(syn, transport + 12, 0x40)); // a TCP header of 16 bytes
                             truncated(
                                     story, patched(story.udp(CLIENT, VIP), transport + 5, 7)); // a datagram of 7 bytes

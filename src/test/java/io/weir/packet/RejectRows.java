@@ -34,7 +34,7 @@ final class RejectRows {
         return List.of(
                 Row.of("a SYN that no target can take is answered by a reset that acknowledges it", story -> {
                             nobody(story);
-                            Packet syn = story.syn(CLIENT, VIP); // with three bytes of data
+                            Packet syn = story.syn(CLIENT, VIP); // the SYN has three bytes of data
                             story.client(syn).rejected(reset(syn, RST | ACK, 0, CLIENT_ISN + 1 + 3));
                             Packet far = story.syn(FAR_CLIENT, VIP);
                             story.client(far).rejected(reset(far, RST | ACK, 0, CLIENT_ISN + 1 + 3));
@@ -182,7 +182,7 @@ final class RejectRows {
                 transport);
     }
 
-    /** A reset has a window of 0. */
+    /** The expected RST frame, which has a window of 0. */
     static byte[] reset(Packet asked, int flags, int sequence, int acknowledgment) {
         Transport.Tcp from = (Transport.Tcp) asked.transport();
         ByteBuffer segment = ByteBuffer.allocate(20);

@@ -9,10 +9,10 @@ public enum Role {
     OTHER_CLIENT("192.0.2.11", "2001:db8:c::11", 40000, Side.CLIENTS),
     /** A client whose MAC cannot be resolved. */
     SILENT_CLIENT("192.0.2.99", "2001:db8:c::99", 40000, Side.CLIENTS),
-    /** The router to {@link #FAR_CLIENT}. It sends ICMP errors about packets to it. */
+    /** The router to {@link #FAR_CLIENT}. It sends ICMP errors about packets to that client. */
     ROUTER("192.0.2.1", "2001:db8:c::1", 0, Side.CLIENTS),
     FAR_CLIENT("198.51.100.7", "2001:db8:f::7", 40000, Side.CLIENTS),
-    /** A client without a route to it. */
+    /** A client to which there is no route. */
     LOST_CLIENT("10.9.0.7", "2001:db8:9::7", 40000, Side.CLIENTS),
     /** A client behind a tunnel. */
     TUNNELLED_CLIENT("10.8.0.7", "2001:db8:8::7", 40000, Side.CLIENTS),

@@ -119,7 +119,7 @@ public record Setup(
 
     public record SniRoute(int proxy, String name, int group, boolean persistent) {}
 
-    /** The targets of a group in one family. */
+    /** Identifies the targets of one group in one address family. */
     public record Slice(int group, Family family) {}
 
     /**
@@ -168,7 +168,7 @@ public record Setup(
         return 2 * role.ordinal() + family.ordinal();
     }
 
-    /** Lets a group use these targets in turn; no target if the list is empty. */
+    /** Gives a group these targets in round robin order, or no targets if the list is empty. */
     public Setup sending(int group, Role... targets) {
         return sending(group, Family.V4, targets).sending(group, Family.V6, targets);
     }
@@ -388,7 +388,10 @@ public record Setup(
                 names);
     }
 
-    /** The targets of a group and family that accept new connections, or else those that only keep their UDP flows. */
+    /**
+     * The targets of a group and family that accept new connections if {@code taking}; otherwise the targets that only
+     * keep their UDP flows.
+     */
     public List<Integer> members(Slice slice, boolean taking) {
         return Arrays.stream(Role.values())
                 .filter(Role::isTarget)

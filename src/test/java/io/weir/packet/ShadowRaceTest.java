@@ -27,7 +27,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Packets promote flows of peers while the node adds, removes and claims these flows. */
+/** Packets promote replicated flows while the node concurrently adds, removes and claims the same flows. */
 @KernelTest
 class ShadowRaceTest {
 

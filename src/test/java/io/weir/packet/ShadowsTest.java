@@ -90,7 +90,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_replicated_flow_is_handed_over_to_another_owner_unchanged_or_not_at_all(Family family) {
+    void a_handover_changes_only_the_owner_of_a_replicated_flow_or_has_no_effect(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             FlowRecord flow = flow(story, CLIENT, VIP, TARGET);
             shadows.put(PEER, List.of(flow));
@@ -213,7 +213,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_local_flow_is_kept_if_there_is_no_room_for_the_replica(Family family) {
+    void a_local_flow_is_kept_if_the_replica_table_is_full(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             story.node(setup -> setup.withBuckets(1));
             story.handshake();

@@ -141,7 +141,7 @@ final class SharedPortRows {
                                             .sent(story.forwarded(ack));
                                     Packet reset = story.tcp(OTHER_CLIENT, VIP, RST);
                                     story.client(reset)
-                                            // frees a slot in front of the connection's slot
+                                            // frees a slot that precedes the connection's slot in the bucket
                                             .sent(story.forwarded(reset));
                                     story.client(story.tcp(CLIENT, OTHER_VIP, ACK))
                                             .dropped(Reason.REPLY_TAKEN);

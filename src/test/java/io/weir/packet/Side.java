@@ -4,13 +4,16 @@ package io.weir.packet;
 public enum Side {
     /** The loopback interface of the namespace. */
     LOOPBACK("lo", 0),
-    /** To clients; 192.0.2.0/24. */
+    /** Leads to the clients; 192.0.2.0/24. */
     CLIENTS("clients0", 1500),
-    /** To targets; 10.0.0.0/24. */
+    /** Leads to the targets; 10.0.0.0/24. */
     SERVERS("servers0", 1500),
-    /** To a target behind a small MTU; 10.0.1.0/24. */
+    /** Leads to a target and has a small MTU; 10.0.1.0/24. */
     NARROW("narrow0", 1400),
-    /** To a target; 10.0.2.0/24. A virtual interface on top of another one, like a VLAN; it accepts no redirected XDP frames. */
+    /**
+     * Leads to a target; 10.0.2.0/24. It is a virtual interface on top of another one, like a VLAN, and accepts no
+     * redirected XDP frames.
+     */
     UNLINKED("unlinked0", 1500),
     /** Packets from this interface are not forwarded, and the data path is not attached to it; 10.0.3.0/24. */
     QUIET("quiet0", 1500);

@@ -251,7 +251,10 @@ class SourcePortModelTest {
             }
         }
 
-        /** The pause is short enough that no packet undoes a reset, and that no handshake times out within a history. */
+        /**
+         * Advances the time, but so little that no later packet can undo a reset, and no handshake times out within a
+         * history.
+         */
         void pause() {
             if (holders.values().stream().noneMatch(holder -> holder.stage == Stage.CLOSED)) {
                 path.tables().age(0.3);

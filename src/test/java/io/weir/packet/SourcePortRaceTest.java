@@ -78,7 +78,10 @@ class SourcePortRaceTest {
                 .filter(frame -> Tcp.in(frame).flags() != ACK);
     }
 
-    /** This can fail, because the other processor may take the port until the last packet has passed. */
+    /**
+     * Tries to complete the handshake. This can fail, because the other processor may take the source port at any time
+     * before the last packet.
+     */
     private static boolean completes(Translated connection) {
         Packet synAck = connection.reply(connection.story().synAck(TARGET, connection.client()));
         Packet ack = connection.request(ACK);

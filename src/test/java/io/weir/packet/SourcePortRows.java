@@ -26,7 +26,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Rows about the source port that a new connection gets, and the flow that loses it. */
+/** Rows about which source port a new connection gets, and which flow loses that port. */
 final class SourcePortRows {
 
     /** An MSS, a NOP that puts the rest at an odd offset, a timestamp, and a NOP. */
@@ -189,7 +189,7 @@ final class SourcePortRows {
                                     closedByTarget(low, 0x1000_0000);
                                     closedByTarget(high, 0x9000_0000);
                                     story.client(any.of(FAR_CLIENT).syn())
-                                            .dropped(Reason.NO_SOURCE_PORT); // a last ACK may be on its way
+                                            .dropped(Reason.NO_SOURCE_PORT); // a final ACK may still be in flight
                                     story.later(1);
                                     for (Translated resting : List.of(high, low)) {
                                         Translated next = resting.of(FAR_CLIENT).fromPort(resting.port());

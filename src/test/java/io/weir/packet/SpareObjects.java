@@ -13,7 +13,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.ValueLayout;
 import java.util.stream.IntStream;
 
-/** Keeps the programs of the last test for the next one, because verifying them takes longer than most tests do. */
+/** Keeps the BPF programs of one test loaded for the next, because the verifier takes longer than most tests. */
 final class SpareObjects {
 
     private static BpfObjects spare;
@@ -21,7 +21,7 @@ final class SpareObjects {
 
     private SpareObjects() {}
 
-    /** The shipped programs, with maps that are as empty as new ones. */
+    /** Returns the shipped programs with all their maps cleared. */
     static synchronized BpfObjects take(int connections) {
         BpfObjects taken = spare;
         if (taken == null || spareConnections != connections) {
@@ -62,7 +62,7 @@ final class SpareObjects {
                         arena.allocate((long) entries * map.valueSize(), 8),
                         entries);
             }
-            // this map holds a program or another map, and its only key exists even when it is empty
+            // the map holds a program or another map; its only key exists even if the slot is empty
         } else if (entries == 1) {
             try (Arena arena = Arena.ofConfined()) {
                 map.delete(Installation.number(0, arena));

@@ -109,7 +109,7 @@ final class SpliceRows {
                         Tenants.everywhere("a flow stays spliced after both FINs", (story, caller) -> {
                             caller.connects();
                             ContestRows.closes(caller);
-                            caller.receives(caller.synAck()); // a late copy, which opens nothing
+                            caller.receives(caller.synAck()); // a late duplicate, which opens no new connection
                             assertThat(story.path().tables().count(Tables.State.CLOSING))
                                     .isOne();
                             caller.talks();

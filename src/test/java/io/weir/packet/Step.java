@@ -41,7 +41,7 @@ public final class Step {
         this.done = done;
     }
 
-    /** Expects that a counter of the target increases by one. Changes that cancel each other are no change. */
+    /** Expects that a counter of the target increases by one. Expected changes that add up to zero are dropped. */
     public Step counting(Role target, Count count) {
         return counting(target, count, 1);
     }
@@ -80,7 +80,7 @@ public final class Step {
         return counting(target, Count.CONNECTIONS).counting(target, Count.ACTIVE);
     }
 
-    /** Expects that a peer's flow becomes this node's, which does not count as a new connection. */
+    /** Expects that this node takes over a peer's flow, which does not count as a new connection. */
     public Step promoting(Role target) {
         flows++;
         return noting(Reason.PROMOTED).counting(target, Count.ACTIVE);
@@ -229,13 +229,16 @@ public final class Step {
         }
     }
 
-    /** The original source address. Translation changes no lengths, so it has the same offset as in the result. */
+    /**
+     * The source address before translation. Translation changes no lengths, so its offset is the same as in the
+     * expected packet.
+     */
     private IpAddress arrivedFrom(Packet expected) {
         int at = 14 + 4 * expected.tags().size() + (family == Family.V4 ? 12 : 8);
         return IpAddress.ofBytes(Arrays.copyOfRange(frame, at, at + family.bits() / 8));
     }
 
-    /** The source port of the TCP or UDP packet that has left, for a row that cannot know it beforehand. */
+    /** The source port of the TCP or UDP packet that was sent, for rows that cannot predict it. */
     int sourcePort() {
         return ByteBuffer.wrap(outcome.frame()).getChar(family == Family.V4 ? 34 : 54);
     }

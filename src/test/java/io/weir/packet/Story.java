@@ -20,7 +20,7 @@ public final class Story {
     /** The first sequence numbers of both ends. */
     public static final int CLIENT_ISN = 1000;
 
-    public static final int TARGET_ISN = 0x7fff_fff0; // near the sign change, to test the arithmetic of the handshake
+    public static final int TARGET_ISN = 0x7fff_fff0; // close to signed overflow, to test sequence number arithmetic
 
     private final Family family;
     private final Hook hook;
@@ -173,7 +173,7 @@ public final class Story {
         return open;
     }
 
-    /** The client's packet as it must leave to a target. */
+    /** The client's packet as it must be sent to a target. */
     public Packet forwarded(Packet packet, Role target) {
         return packet.toward(target).routed(target.side(), target);
     }
@@ -183,8 +183,8 @@ public final class Story {
     }
 
     /**
-     * The target's packet as it must leave to a client, with the VIP as its source. At egress, the kernel's stack has routed it
-     * already.
+     * The target's packet as it must be sent to a client, with the VIP as its source. At egress, the kernel's stack has
+     * already routed it.
      */
     public Packet returned(Packet packet, Role vip, Role client) {
         Packet translated = packet.outOf(vip);
@@ -220,7 +220,7 @@ public final class Story {
         client(another).confirming(Role.TARGET).sent(forwarded(another));
     }
 
-    /** Expects that a target's packet is sent: at egress by the kernel's stack, elsewhere without it. */
+    /** Expects that a target's packet is sent: by the kernel's stack at egress, and directly at the other hooks. */
     public void leaves(Step step, Packet expected) {
         if (hook == Hook.EGRESS) {
             step.translated(expected);

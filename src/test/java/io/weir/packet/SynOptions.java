@@ -13,7 +13,7 @@ record SynOptions(int mss, boolean sack, int scale) {
         return scale != ABSENT;
     }
 
-    /** RFC 7323 section 2.3. */
+    /** The effective window scale (RFC 7323 section 2.3). */
     int shift() {
         return Math.clamp(scale, 0, 14);
     }

@@ -10,7 +10,7 @@ import java.util.Map;
  * @param flows both directions of confirmed flows
  * @param halfOpen half-open flows by client, VIP and protocol
  * @param totals the packets and bytes of each direction of a flow
- * @param shadows flows that peers carry, by the key of the client's packets
+ * @param shadows flows replicated from peers, by the key of the client's packets
  */
 public record Tables(
         Map<Key, Flow> flows,
@@ -27,7 +27,7 @@ public record Tables(
         }
     }
 
-    /** enum flow_state, in its order. */
+    /** The values of enum flow_state, in the same order. */
     public enum State {
         NONE,
         SYN_SENT,

@@ -71,8 +71,8 @@ final class Tap implements AutoCloseable {
     }
 
     /**
-     * The frames captured since the last call. A busy processor defers its queue, so this sends a marker and waits for
-     * it.
+     * The frames captured since the last call. A busy processor delivers frames late, so this sends a marker frame and
+     * waits until it arrives.
      */
     synchronized List<byte[]> take() {
         List<byte[]> taken = new ArrayList<>();

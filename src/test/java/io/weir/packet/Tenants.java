@@ -36,7 +36,7 @@ final class Tenants {
         return new Setup.SniRoute(Setup.PROXY, name, group, false);
     }
 
-    /** Where a connection must go whose client has sent these bytes. */
+    /** The expected target for a client that has sent these bytes. */
     static Role targetOf(byte[] stream) {
         String name = ServerName.in(ProxyHeader.skipped(Arrays.copyOf(stream, Math.min(stream.length, Hellos.ROOM))))
                 .orElse("")

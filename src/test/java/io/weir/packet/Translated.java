@@ -57,7 +57,7 @@ record Translated(Story story, Role client, int clientPort, Role vip, Role targe
         return request(story.syn(client, vip));
     }
 
-    /** The target's packet for the source address and port. */
+    /** The target's packet, addressed to the translated source address and port. */
     Packet reply(Packet packet) {
         return packet.toward(source.address(story.family()), port);
     }
@@ -66,7 +66,7 @@ record Translated(Story story, Role client, int clientPort, Role vip, Role targe
         return reply(story.tcp(target, client, flags));
     }
 
-    /** A request as the target gets it, but not routed. */
+    /** A request with the addresses that the target sees, before routing changes it. */
     Packet translated(Packet request) {
         return request.toward(target).outOf(source.address(story.family()), port);
     }

@@ -155,7 +155,7 @@ public sealed interface Transport {
                         .addPseudoHeader(source, destination, UDP, datagram.capacity())
                         .add(datagram.array())
                         .value();
-                datagram.putShort(6, (short) (sum == 0 ? 0xffff : sum)); // RFC 768
+                datagram.putShort(6, (short) (sum == 0 ? 0xffff : sum)); // RFC 768: a checksum of 0 is sent as all ones
             }
             return datagram.array();
         }

@@ -179,14 +179,14 @@ final class UdpRows {
         return packet.with(new Transport.Udp(udp.sourcePort(), udp.destinationPort(), false, udp.data()));
     }
 
-    /** The packet with data for which the checksum of the translated packet is zero. */
+    /** Chooses the packet's data so that its checksum is zero after translation. */
     private static Packet summingToZero(Packet packet, Packet translated) {
         Transport.Udp udp = (Transport.Udp) packet.transport();
         byte[] bytes = translated
                 .with(((Transport.Udp) translated.transport()).withData(new byte[2]))
                 .transportBytes();
-        // The checksum of the packet with zeros as data. With this checksum as data, the sum is all ones, and its
-        // complement is zero.
+        // This is the checksum of the packet with zeros as data. Using it as the data makes the sum all ones, so the
+        // new checksum is zero.
         byte[] data = {bytes[6], bytes[7]};
         Packet chosen = packet.with(udp.withData(data));
         assertThat(translated
@@ -211,7 +211,7 @@ final class UdpRows {
         };
     }
 
-    /** A datagram of one of the client's ports, which the target has answered once. */
+    /** Sends a datagram from the given client port, lets the target answer once, and returns the datagram. */
     private static Packet asked(Story story, int port) {
         Packet question = story.udp(CLIENT, VIP).outOf(CLIENT.address(story.family()), port);
         story.asks(question);

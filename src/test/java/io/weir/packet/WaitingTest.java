@@ -42,12 +42,12 @@ class WaitingTest extends SurroundedTest {
     /** TC_ACT_SHOT. */
     private static final int DROPPED = 2;
 
-    /** struct __sk_buff.cb[3], the time at which a fragment began to wait. */
+    /** The offset of cb[3] in struct __sk_buff, which holds the time at which a fragment began to wait. */
     private static final int SINCE = 60;
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void an_early_fragment_waits_for_the_first_fragment_and_follows_it(Family family) {
+    void an_out_of_order_fragment_is_queued_until_the_first_fragment_arrives(Family family) {
         runWithQueue(family, story -> {
             List<Packet> pieces = story.udp(CLIENT, VIP, 1400).pieces(PIECE);
             List<Packet> expected = story.udp(CLIENT, VIP, 1400).toward(TARGET).pieces(PIECE);

@@ -184,7 +184,10 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
         Trial.letTrafficRun();
     }
 
-    /** Makes a wrong change on one node, which also removes the named source from the hosts files, and undoes it on another. */
+    /**
+     * Applies a faulty change on one node and undoes it on another. The change also removes the named source from the
+     * hosts files.
+     */
     private void goBack(Consumer<Node> undo) {
         Configuration good = site.configuration().withNamedSource(false);
         ListFiles lists = good.lists().orElseThrow();
@@ -198,7 +201,7 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
         site.apply(good);
     }
 
-    /** The seed chooses how the active node ends. A reboot also removes its data path and /run/weir. */
+    /** Restarts the active node in a way that the seed chooses. A reboot also removes its data path and /run/weir. */
     private void restart(Consumer<Node> start) {
         NodeEvents nodes = new NodeEvents(site, site.history);
         switch (site.scenario.choice(accident, 3)) {

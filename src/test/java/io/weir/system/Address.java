@@ -20,7 +20,10 @@ record Address(int net, int host) {
     static final Address ROUTED_CLIENT = new Address(17, 10);
     static final Address DENIED_CLIENT = new Address(18, 10);
 
-    /** From the first accident on, the files of the access lists block one of these clients and admit the other. */
+    /**
+     * The two clients that the access list files name. From the first accident on, one is blocked and the other
+     * admitted.
+     */
     static final List<Address> LISTED_CLIENTS = List.of(new Address(19, 10), new Address(19, 11));
 
     enum Family {
@@ -32,7 +35,7 @@ record Address(int net, int host) {
             return this == V4 ? "-4" : "-6";
         }
 
-        /** Contains all clients behind the router, before and after NAT. */
+        /** The prefix that contains all clients behind the router, before and after NAT. */
         String outside() {
             return this == V4 ? "10.16.0.0/12" : "fd00:10::/28";
         }

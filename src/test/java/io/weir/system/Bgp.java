@@ -20,7 +20,10 @@ final class Bgp implements Steering {
 
     private static final Duration CONVERGENCE = Duration.ofSeconds(20);
 
-    /** BFD waits five times as long as in the manual, so that a busy machine moves no route. */
+    /**
+     * The shared BIRD configuration. The BFD timeout is five times the manual's, so that a busy machine does not
+     * withdraw routes.
+     */
     private static final String COMMON = """
             router id %s;
             protocol device {}

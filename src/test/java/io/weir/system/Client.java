@@ -25,10 +25,10 @@ final class Client implements Runnable {
     /** The pause between two exchanges of a long-lived connection. */
     static final Duration PAUSE = Duration.ofMillis(400);
 
-    /** A SYN is sent again after one second, so this allows for a few lost ones. */
+    /** The connect timeout. A SYN is retransmitted after one second, so this allows for a few lost SYNs. */
     private static final int CONNECT_MS = 4500;
 
-    /** Allows for TCP's backoff after a failover or in a full backlog. */
+    /** The long timeout, which allows for TCP's backoff after a failover or with a full backlog. */
     private static final int PATIENT_MS = 25_000;
 
     private static final int DENIED_MS = 1500;
@@ -72,7 +72,8 @@ final class Client implements Runnable {
     private void open() throws IOException {
         Connection.Plan plan = connection.plan;
         int openMs = plan.isDenied() ? DENIED_MS : plan.service().has(Feature.SMALL_BACKLOG) ? PATIENT_MS : CONNECT_MS;
-        // Send a single segment: a server that drops the first segment after a SYN cookie resets the second.
+        // Send everything in one segment. If a server drops the first segment after a SYN cookie, it answers the second
+        // one with an RST.
         ByteArrayOutputStream first = new ByteArrayOutputStream();
         plan.opening().serverName().map(ClientHello::of).ifPresent(first::writeBytes);
         first.writeBytes(new byte[] {Server.OPEN, (byte) (connection.id >> 8), (byte) connection.id});

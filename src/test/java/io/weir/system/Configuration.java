@@ -49,7 +49,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
     /** The server that a change removes. */
     static final int REMOVED = 1;
 
-    /** No client has this address. */
+    /** The address to which the named source resolves. No client has it. */
     private static final Address NAMED_SOURCE = new Address(19, 99);
 
     /** The configurations that reloads and revisions switch between. */
@@ -104,7 +104,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         return text(own);
     }
 
-    /** What all nodes have in common, as the text of a revision. */
+    /** The configuration that all nodes share, as the text of a revision. */
     String shared() {
         return text(List.of());
     }
@@ -162,7 +162,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
                         service.has(UDP) ? "[:tcp :udp]" : "[:tcp]");
     }
 
-    /** The keys of a proxy that a feature stands for. */
+    /** The proxy keys that enable a feature. */
     private String keys(Feature feature, Service service, String proxy) {
         return switch (feature) {
             case NAT, FULL_NAT, DSR -> ":mode :" + feature;
@@ -213,7 +213,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
                         .collect(Collectors.joining(" ", ":source-routes [", "]"));
     }
 
-    /** {@code :allow} or {@code :deny}. */
+    /** The {@code :allow} or {@code :deny} key with its value. */
     private String list(Service service, Feature list) {
         if (lists.isPresent() && list == ListFiles.listOf(service)) {
             return ":%s {:file \"%s\"}".formatted(list, lists.get().file(service));
@@ -259,7 +259,8 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         if (route == Route.DEFAULT && service.isBackup(server)) {
             keys.add(":backup true");
         }
-        // One server has room for all of a service's connections, but not for closed ones that are still counted.
+        // The limit is high enough for all of a service's open connections, but is exceeded if closed ones are still
+        // counted.
         if (service.has(MAX_CONNECTIONS)) {
             keys.add(":max-connections 40");
         }

@@ -142,7 +142,7 @@ final class Connection {
         return isOpenAtClient() || isOpenAtServer();
     }
 
-    /** Resets both ends, as their timeouts would at some time. */
+    /** Resets both ends now, instead of waiting for their timeouts. */
     void abort() {
         aborted = true;
         finishing = true;

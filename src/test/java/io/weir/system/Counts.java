@@ -12,7 +12,10 @@ import java.util.Optional;
 /** Compares the nodes' counts of open connections with the servers' sockets. */
 final class Counts {
 
-    /** Includes the time that a node needs to probe the endpoints of connections that it has taken over. */
+    /**
+     * The time allowed for the counts to match. It includes the endpoint probes of connections that a node has taken
+     * over.
+     */
     private static final Duration SETTLING = Duration.ofSeconds(25);
 
     private Counts() {}
@@ -48,7 +51,8 @@ final class Counts {
                 .count();
         long most = all.stream().mapToLong(one -> mostCounted(site, one)).sum();
         long counted = counts.stream().mapToLong(Long::longValue).sum();
-        // The limits and commands of a master must include all connections. The rows are in the order of the nodes.
+        // The master alone must count all connections, because its limits and commands depend on that. The counts are
+        // in node order.
         long countedByActive = site.steering.usesAllNodes() || counts.size() < site.nodes.size()
                 ? counted
                 : counts.get(site.steering.active().index);
@@ -62,7 +66,7 @@ final class Counts {
                                 sockets));
     }
 
-    /** Whether a connection is of the proxy and the target that an object of the admin API names. */
+    /** Whether a connection belongs to the proxy and target of a row from the admin API. */
     static boolean belongsTo(Connection connection, JsonNode row) {
         Connection.Plan plan = connection.plan;
         return connection.server != Connection.NO_SERVER
@@ -82,7 +86,7 @@ final class Counts {
         if (!connection.isOpenAtServer()) {
             return endedUnseen(connection) ? 1 : 0;
         }
-        // The manual lets two nodes count a connection whose packets pass both.
+        // The manual allows two nodes to count a connection whose packets pass through both.
         Service service = connection.plan.service();
         return service.has(Feature.BGP) && service.has(Feature.FULL_NAT) || service.isOnNode(connection.server) ? 2 : 1;
     }

@@ -56,7 +56,8 @@ record Explanations(Site site, Traffic traffic) {
         if (!answer.path("proxy").asText().equals(plan.proxy())) {
             return false;
         }
-        // Least connections also counts the handshakes of the last two seconds, so its choice changes by itself.
+        // Least connections also counts the handshakes of the last two seconds, so its choice can change with time
+        // alone.
         if (service.has(LEAST_CONNECTIONS)) {
             return true;
         }

@@ -107,7 +107,7 @@ enum Feature {
     ROLLBACK_WITHOUT_DNS(Kind.ACCIDENT),
     RESTORE(Kind.ACCIDENT);
 
-    /** The first four belong to a whole scenario, the others to each of its services. */
+    /** The kinds of features. The first four apply to a whole scenario, the others to a single service. */
     enum Kind {
         NETWORK,
         SITE,
@@ -171,14 +171,16 @@ enum Feature {
     /** The features that cannot be combined with this one. Each pair is listed once. */
     private List<Feature> excludes() {
         return switch (this) {
-            // Routed VIPs are not addresses of the nodes, NAT replies would need marks on the servers, and each node
-            // has its own source addresses.
+            // Reasons: routed VIPs are not addresses of the nodes, NAT replies would need marks on the servers, and
+            // each node has its own source addresses.
             case BGP -> List.of(NAT, NO_ADDRESS, LOCAL_ADDRESS, CLIENTS_ON_NODES, SOURCE_ADDRESSES, TWO_MASTERS);
-            // Weir refuses the first six. It cannot see a server's RST, and so counts that connection for minutes.
+            // Weir refuses the first six with DSR. SERVER_RESETS is excluded because Weir cannot see a server's RST,
+            // and would count that connection for minutes.
             case DSR -> List.of(NO_ADDRESS, LOCAL_ADDRESS, SNI, RETRIES, PROXY_V1, PROXY_V2, SERVER_RESETS);
             // A host that has the VIP cannot send to another host with the same VIP.
             case TWO_MASTERS -> List.of(SERVERS_ON_NODES, CLIENTS_ON_NODES);
-            // If a server drops the handshake's last ACK after a SYN cookie, both ends wait, also without Weir.
+            // If a server drops the handshake's last ACK after a SYN cookie, each end waits for the other, even without
+            // Weir.
             case SMALL_BACKLOG -> List.of(SERVER_SPEAKS_FIRST);
             case STORED_PERSISTENCE -> List.of(SNI, HASHED_PERSISTENCE);
             // A listener on lo cannot have native XDP.

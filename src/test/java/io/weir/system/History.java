@@ -9,7 +9,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** The record of a trial: its connections, its events, and the periods in which the manual allows or demands something special. */
+/** The record of a trial: its connections, its events, and the periods in which special rules from the manual apply. */
 final class History {
 
     /**
@@ -35,11 +35,11 @@ final class History {
         MOVING,
         /** The choice of servers is changing: clients and UDP flows may move, and backups may serve. */
         POOL_CHANGES,
-        /** Such a connection must not be opened. */
+        /** Matching connections must not be opened. */
         FORBIDDEN
     }
 
-    /** A rule holds for some connections from its creation until its end. */
+    /** A time span in which a rule applies to some connections. It starts when it is created. */
     final class Period {
         final double from = now();
         private final Rule rule;
@@ -98,7 +98,7 @@ final class History {
         return Optional.ofNullable(connections.get(id));
     }
 
-    /** In the order in which they began. */
+    /** The connections in the order in which they began. */
     Stream<Connection> connections() {
         return connections.values().stream();
     }

@@ -78,7 +78,8 @@ record Judge(History history) {
         }
         InetSocketAddress peer = one.peer.orElseThrow();
         List<Address> allowed = new ArrayList<>(service.sourceAddresses());
-        // While the VIP moves, a node may not know it as its own address, and then uses the host's.
+        // While the VIP moves, a node may not yet know that it has the VIP, and then uses the host's address as the
+        // source.
         if (service.has(NO_ADDRESS) && history.openedIn(Rule.MOVING, one)) {
             allowed.addAll(List.of(Address.node(service.serverNet(), 0), Address.node(service.serverNet(), 1)));
         }
@@ -87,7 +88,7 @@ record Judge(History history) {
         boolean isTranslated =
                 service.has(FULL_NAT) || service.has(HAIRPIN) && plan.client().net() == service.serverNet();
         boolean isCorrect = isTranslated && sources.contains(peer.getAddress())
-                // "A target that has an address of this host itself sees the client, in every mode."
+                // From the manual: "A target that has an address of this host itself sees the client, in every mode."
                 || (!isTranslated || service.isOnNode(one.server)) && peer.equals(client);
         return when(!isCorrect, CLIENT_ADDRESS_IS_CORRECT, one, "; the server saw " + peer);
     }
@@ -129,8 +130,9 @@ record Judge(History history) {
 
     /**
      * Whether a connection has the same server as the client's latest connection, or is allowed to differ. Active nodes
-     * learn of each other's connections with a delay. A node may therefore miss connections that started together with
-     * this one, and any connection that started together with the latest may count as the latest.
+     * learn of each other's connections with a delay. So a node may not know of connections that started within that
+     * delay before this one. For the same reason, any connection that started within that delay before the latest one
+     * may count as the latest.
      */
     private boolean follows(List<Connection> earlier, Connection one) {
         double delay = one.plan.service().has(BGP) ? REPLICATION_SECONDS : 0;
@@ -152,11 +154,13 @@ record Judge(History history) {
 
     private static boolean isPersistent(Connection one) {
         Service service = one.plan.service();
-        // Listed clients start during the traffic, and a client's first connections may go to different servers.
+        // Listed clients first connect in the middle of the traffic, and a client's first connections may go to
+        // different servers if they overlap.
         if (Address.LISTED_CLIENTS.contains(one.plan.client()) && !service.has(HASHED_PERSISTENCE)) {
             return false;
         }
-        // A UDP client is stored only when its flow has lasted.
+        // Stored persistence is not checked for UDP, because a client is stored only once its flow has lasted for a
+        // while.
         return service.has(HASHED_PERSISTENCE) || service.has(STORED_PERSISTENCE) && one.plan.kind() != Kind.UDP;
     }
 

@@ -48,7 +48,7 @@ record ListFiles(Path directory, Address blocked) {
                 .collect(Collectors.joining("\n", "", "\n"));
     }
 
-    /** The same files, in which the two clients have changed places. */
+    /** The same files, with the blocked and the admitted client swapped. */
     ListFiles swapped() {
         return new ListFiles(directory, admitted());
     }

@@ -60,8 +60,8 @@ final class Network {
         clients = lab.host("clients");
         connectClients();
         nets().forEach(net -> plug(router, "router", "eth" + net, Address.router(net)));
-        // Hash addresses, protocol and ports. Policy 1 would use the sending socket's hash, which a veth passes on and
-        // which changes with each retransmission.
+        // Hash on addresses, protocol and ports. Policy 1 is unsuitable: it uses the sending socket's hash, which a
+        // veth preserves and which changes with each retransmission.
         router.run("sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1"
                 + " net.ipv4.fib_multipath_hash_policy=3 net.ipv4.fib_multipath_hash_fields=0x37"
                 + " net.ipv6.fib_multipath_hash_policy=3 net.ipv6.fib_multipath_hash_fields=0x37");
@@ -121,7 +121,7 @@ final class Network {
                 .collect(Collectors.joining("\n")));
     }
 
-    /** XDP on a veth gets only complete frames. */
+    /** Disables offloads, because XDP on a veth needs complete frames. */
     private void asWire(Link link) {
         if (scenario.has(XDP_NATIVE) || scenario.has(XDP_GENERIC)) {
             link.withoutOffloads();
@@ -223,7 +223,9 @@ final class Network {
                 .collect(Collectors.joining("\n")));
     }
 
-    /** Runs work while the link to the clients is slow, so that handshakes overlap as they do over a distance. */
+    /**
+     * Runs work while the link to the clients is slow, so that handshakes overlap as they do on a long-distance link.
+     */
     void withSlowLink(Runnable work) {
         router.run("tc qdisc add dev outside root tbf rate 200kbit burst 1600 limit 1000000");
         try {
@@ -234,7 +236,10 @@ final class Network {
         }
     }
 
-    /** Queues 0.4 s of data. Otherwise the first handshakes would pass at once, and fill a backlog before the other SYNs arrive. */
+    /**
+     * Fills the link's queue with 0.4 s of data. Otherwise the first handshakes would pass without delay and fill the
+     * backlog before the other SYNs arrive.
+     */
     private static Void fillQueue() throws IOException {
         try (DatagramSocket socket = new DatagramSocket()) {
             for (int i = 0; i < 8; i++) {

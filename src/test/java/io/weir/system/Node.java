@@ -40,7 +40,7 @@ final class Node {
     private volatile Host host;
     private volatile boolean isPowered;
 
-    /** @param checkout a built source tree, whose program runs */
+    /** @param checkout the built source tree whose program the node runs */
     Node(int index, Lab lab, Network network, Path checkout) {
         this.index = index;
         this.lab = lab;
@@ -99,7 +99,8 @@ final class Node {
 
     void writeHosts(Configuration configuration) {
         String text = Run.command("cat", "/etc/hosts") + "\n" + configuration.hosts();
-        // The file is rewritten in place, so a lookup at that moment would find it empty.
+        // Write only if the text has changed: the file is rewritten in place, so a concurrent lookup would find it
+        // empty.
         if (!text.equals(hosts)) {
             lab.write(this + "-hosts", text);
             hosts = text;

@@ -44,8 +44,9 @@ record Scenario(
     }
 
     /**
-     * Puts accidents between the events. They have their own random numbers and add no other feature, so a seed has the same
-     * scenario with and without them. Few seeds have revisions, so those get more accidents.
+     * Inserts accidents between the events. Accidents use their own random numbers and add no other feature, so the
+     * rest of a seed's scenario is the same with and without them. Scenarios with revisions get more accidents, because
+     * few seeds have revisions.
      */
     private Scenario withAccidents() {
         Random random = Seed.random(~seed);

@@ -36,7 +36,8 @@ record ServerEvents(Site site, History history, int server) {
         Predicate<Service> ends = service -> crashes || service.has(RESET_UNHEALTHY);
         Period changes = changes();
         Period ending = mayEnd(ends);
-        // Without checks, only retries keep new connections from the server. Those in its backlog are lost.
+        // Without health checks, only retries keep new connections away from the failed server. Connections in its
+        // backlog are lost.
         Period down =
                 history.begin(Rule.MAY_BE_REFUSED, one -> !one.plan.service().has(HEALTH_CHECK) && !isRetried(one));
         Period undetected = history.begin(Rule.MAY_BE_REFUSED, one -> !isRetried(one));

@@ -39,7 +39,7 @@ final class Shrinker {
         return shrinker.smallest;
     }
 
-    /** Drops all of these parts, or else as much as possible of each half. */
+    /** Tries to drop all of these parts. If the scenario then passes, recurses into each half. */
     private void drop(List<String> parts) {
         List<String> kept = new ArrayList<>(smallest.scenario().parts());
         if (trialsLeft == 0 || !kept.removeAll(parts)) {

@@ -28,13 +28,13 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** A seed for each network. {@code ./weir system-test} runs any number of others. */
+/** Runs one seed for each kind of network. {@code ./weir system-test} runs any number of other seeds. */
 @LabTest
 class SystemTest {
 
     private static final Path ROOT = Path.of(System.getProperty("weir.root", "."));
 
-    /** Each seed with the features for which it was chosen. One of its services has them all. */
+    /** Each seed with the features for which it was chosen. One service of the seed's scenario has all of them. */
     private static final Map<Long, Set<Feature>> SEEDS = Map.of(
             4L, Set.of(GATEWAY, PROXY_V1, SMALL_BACKLOG, SYN_COOKIES, DRAIN, STANDBY, MAX_CONNECTIONS),
             22L, Set.of(ONE_SWITCH, HAIRPIN, CLIENTS_BEHIND_NAT, TWO_MASTERS, SPLIT, MAX_CONNECTIONS),

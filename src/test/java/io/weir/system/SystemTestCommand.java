@@ -83,7 +83,9 @@ public final class SystemTestCommand implements Callable<Integer> {
         return failed.isEmpty() ? 0 : 1;
     }
 
-    /** Earlier versions lack some keys, and commands that the accidents use. */
+    /**
+     * The scenario of a seed. For an earlier version, it omits newer keys, and by default also the accidents, which need newer commands.
+     */
     private Scenario whole(long number) {
         Scenario scenario = against.isPresent() ? Scenario.of(number).withReleasedKeysOnly() : Scenario.of(number);
         return against.isPresent() && !accidents ? scenario.withoutAccidents() : scenario;
@@ -96,7 +98,7 @@ public final class SystemTestCommand implements Callable<Integer> {
         if (shrink.orElse(0) < 0) {
             return Optional.of("--shrink must be 0 or more, not " + shrink.orElseThrow());
         }
-        // Otherwise every scenario would fail, as if that version had a fault.
+        // Require a build. Otherwise every scenario would fail, as if that version had a bug.
         if (against.isPresent() && !Files.exists(against.get().resolve("target/java.options"))) {
             return Optional.of("--against: " + against.get() + " is not a built checkout; run ./weir build there");
         }

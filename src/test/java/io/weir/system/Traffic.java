@@ -37,7 +37,7 @@ final class Traffic implements AutoCloseable {
     private int nextPort = 33_000;
     private volatile boolean running;
 
-    /** The listed client that must not be served. Empty while neither of them connects. */
+    /** The listed client that must not be served. Empty while the listed clients are paused. */
     private Optional<Address> blocked = Optional.empty();
 
     private CompletableFuture<Void> opener = CompletableFuture.completedFuture(null);
@@ -105,7 +105,8 @@ final class Traffic implements AutoCloseable {
             clients.add(Address.DENIED_CLIENT);
         }
         Kind kind = any(brief);
-        // A UDP flow is counted for seconds after its end, so few of them leave room under a target's limit.
+        // Open fewer UDP flows: each is counted for seconds after its end, so many of them would exhaust a target's
+        // limit.
         boolean skips = kind == Kind.UDP && random.nextInt(3) > 0;
         open(plan(service, skips ? Kind.CLIENT_CLOSES : kind, any(clients)));
     }

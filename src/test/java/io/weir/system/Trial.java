@@ -59,7 +59,10 @@ final class Trial {
         }
     }
 
-    /** Lets traffic run for a time in which no failure is tolerated. It is longer than the lead time of a period. */
+    /**
+     * Lets traffic run for a time in which no failure is tolerated. That time exceeds the lead time by which the next
+     * period reaches back.
+     */
     static void letTrafficRun() {
         LockSupport.parkNanos(CALM.toNanos());
     }
@@ -107,7 +110,7 @@ final class Trial {
         letTrafficRun();
     }
 
-    /** A client's first connections may go to different servers if they begin together, so each client begins with one. */
+    /** Opens one connection per client first, because simultaneous first connections may go to different servers. */
     private void storeClients(Service service) {
         for (Address client : traffic.clients(service)) {
             for (Address.Family family : service.families()) {

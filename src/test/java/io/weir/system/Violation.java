@@ -44,7 +44,7 @@ final class Violation extends RuntimeException {
         void await(Duration timeout, Supplier<Optional<String>> problem) {
             long deadline = System.nanoTime() + timeout.toNanos();
             while (true) {
-                // Read the clock before polling, so that a slow poll is followed by one more.
+                // Read the clock before polling, so that one more poll follows if a slow poll runs past the deadline.
                 boolean isLast = System.nanoTime() > deadline;
                 Optional<String> found = problem.get();
                 if (found.isEmpty()) {

@@ -25,7 +25,7 @@ public final class BpfElf {
     private static final int LOAD_WIDE = 0x18;
     private static final int MOVE_REGISTER = 0xbf;
 
-    /** The source of a call that goes to a function of the object, and not to a helper. */
+    /** The source register value that marks a call to a function of the object, rather than to a helper. */
     private static final int PSEUDO_CALL = 1;
 
     private final ByteBuffer file;
@@ -40,8 +40,8 @@ public final class BpfElf {
     public record Instruction(int opcode, int destination, int source, int offset, int immediate) {}
 
     /**
-     * @param isProgram whether the kernel calls it, and not another function
-     * @param start its offset in its section
+     * @param isProgram whether this is an entry point that the kernel calls, rather than a subprogram
+     * @param start the function's offset in its section
      */
     public record Function(String name, boolean isProgram, int section, int start, int size) {}
 
@@ -99,7 +99,7 @@ public final class BpfElf {
             Instruction one = code.get(index);
             int at = function.start() + index * INSTRUCTION_BYTES;
             if (one.opcode() == CALL && one.source() == PSEUDO_CALL) {
-                // Without a relocation, the distance counts from the call itself.
+                // Without a relocation, the offset is relative to the call instruction.
                 Symbol base = relocation(function.section(), at).orElse(new Symbol("", 0, function.section(), at, 0));
                 callees.add(functionAt(base.section(), base.value() + (one.immediate() + 1) * INSTRUCTION_BYTES));
             } else if (one.opcode() == LOAD_WIDE) {

@@ -81,8 +81,8 @@ public final class Browser implements AutoCloseable {
     }
 
     /**
-     * Shortens the timers of the next pages and advances their clock to match, to test what they show after minutes.
-     * The clock runs normally while a page works; otherwise a page on a busy machine would consider its node lost.
+     * Speeds up the timers and the clock of pages opened from now on, to test what they show after minutes. The clock
+     * runs at normal speed while a page is busy; otherwise a page on a slow machine would report its node as lost.
      */
     public void hasten(int times) {
         devTools("Page.addScriptToEvaluateOnNewDocument", Map.of("source", """

@@ -8,8 +8,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Marks tests that open pages in Chromium. They need root, so that the browser's processes end with the test, and the same as
- * {@link KernelTest}.
+ * Marks tests that open pages in Chromium. They have the same requirements as {@link KernelTest}. Root is needed so
+ * that the browser's processes can be ended with the test.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)

@@ -40,7 +40,7 @@ public final class CannedCluster implements Cluster {
         status = of(ClusterNode.State.ALIVE);
     }
 
-    /** These peers do not finish the synchronisation. */
+    /** Makes these peers fail to finish the synchronisation. */
     public void fallBehind(NodeId... peers) {
         behind = Set.of(peers);
     }

@@ -18,8 +18,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A chromedriver process, controlled over HTTP. It runs in its own PID namespace, together with the browsers that it starts. The
- * first process in this namespace reads a pipe from this JVM, so all of them end when the JVM ends for any reason.
+ * A chromedriver process, controlled over HTTP. It runs in its own PID namespace, together with the browsers that it
+ * starts. The namespace's init process reads a pipe from this JVM. When the JVM ends for any reason, the pipe closes,
+ * init exits, and the kernel kills the other processes.
  */
 public final class Chromedriver implements AutoCloseable {
 
@@ -136,7 +137,7 @@ public final class Chromedriver implements AutoCloseable {
     @Override
     public void close() {
         try {
-            process.getOutputStream().close(); // closing the pipe ends the first process in the namespace
+            process.getOutputStream().close(); // closing the pipe ends the PID namespace's init process
         } catch (IOException gone) {
             // it has ended already
         }

@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Counters of a data path that tests set. */
+/** Data path counters whose values the tests set. */
 public final class FakeCounts implements DataPathCounts {
 
     public final List<Failures> failures = new CopyOnWriteArrayList<>();

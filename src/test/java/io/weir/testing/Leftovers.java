@@ -47,7 +47,7 @@ public final class Leftovers {
         for (Path directory : List.of(BPF, FILES)) {
             children(directory).stream().filter(path -> isOf(name(path), name)).forEach(Leftovers::removeTree);
         }
-        // the names of a node's files there contain its pin path
+        // a node's files in /run/weir have its pin path in their names
         tree(RUN.resolve("weir")).stream()
                 .filter(path -> name(path).matches(".*" + name + "([^0-9].*)?"))
                 .forEach(Leftovers::removeTree);
@@ -58,7 +58,7 @@ public final class Leftovers {
     }
 
     private static void removeNamespace(String namespace) {
-        // A namespace exists as long as processes run in it.
+        // Kill the processes first, because they would keep the namespace alive.
         Run.shell("ip netns pids " + namespace + " 2>/dev/null || true").lines().forEach(process -> {
             Optional<ProcessHandle> handle = ProcessHandle.of(Long.parseLong(process.strip()));
             handle.filter(found -> found.pid() != ProcessHandle.current().pid())

@@ -36,7 +36,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * A data path in memory. Like the kernel's maps, it stays when an engine is closed. Only the engine's thread may use its tables;
+ * A data path in memory. Like the kernel's maps, it outlives the engine. Only the engine's thread may use its tables;
  * any thread may read {@link #writes}.
  */
 public final class MemoryDataplane implements Dataplane {
@@ -82,7 +82,7 @@ public final class MemoryDataplane implements Dataplane {
     /** Whether a strict data path accepts a group without targets. */
     public volatile boolean emptyGroups;
 
-    /** Blocks each write while its count is above 0. */
+    /** A latch that blocks every write until it is released. */
     public volatile CountDownLatch gate = new CountDownLatch(0);
 
     public volatile Runnable afterWrite = () -> {};

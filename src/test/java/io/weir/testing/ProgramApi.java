@@ -18,8 +18,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Lists the Java API: the public members of {@code LoadBalancer}, of all types in their signatures, and so on. {@link #main}
- * prints one member a line; the output is the list of a release.
+ * Lists the Java API: the public members of {@code LoadBalancer} and, recursively, of all types in their signatures.
+ * {@link #main} prints one member per line; that output is stored as the API list of a release.
  */
 public final class ProgramApi {
 
@@ -79,7 +79,7 @@ public final class ProgramApi {
                         Arrays.stream(type.getDeclaredClasses()))
                 .filter(kind -> Modifier.isPublic(kind.getModifiers()))
                 .map(kind -> name(type) + " has " + name(kind));
-        // A record pattern names all components, so one more breaks a program's source.
+        // List record components too: a record pattern names all of them, so adding one breaks source compatibility.
         Stream<String> components = Stream.ofNullable(type.getRecordComponents())
                 .map(all -> Arrays.stream(all)
                         .map(RecordComponent::getName)

@@ -18,7 +18,7 @@ public final class Seed {
     private static final boolean IS_CI = "true".equals(System.getenv("CI"));
 
     /**
-     * Only one in this many cases runs. CI uses the same seeds every time, so it finds nothing new; local runs use all
+     * One in this many random cases is run. CI runs fewer, because its fixed seeds find nothing new; local runs use all
      * cases.
      */
     private static final int THINNING = Boolean.getBoolean("weir.quick") ? 10 : IS_CI ? 8 : 1;
@@ -82,7 +82,7 @@ public final class Seed {
                 .flatMap(Optional::stream)
                 .findAny();
         if (failure.isPresent()) {
-            throw failure.get(); // thrown here and not in the thread pool, which would wrap it and lose its message
+            throw failure.get(); // rethrown here, because the thread pool would wrap the failure and lose its message
         }
     }
 

@@ -35,7 +35,7 @@ public final class TunnelEnd {
     private TunnelEnd() {}
 
     /**
-     * Returns the shell command that makes an interface unwrap what it receives.
+     * Returns the shell command that makes an interface decapsulate the packets that it receives.
      *
      * @param program where the compiled program is kept
      */

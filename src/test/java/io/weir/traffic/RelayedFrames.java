@@ -60,7 +60,7 @@ final class RelayedFrames implements FrameSource {
             int handed = socket.send(left);
             left -= handed;
             if (handed == 0) {
-                // The kernel sends the frames in its own thread, which may need this processor.
+                // Yield, because the kernel sends the frames in its own thread, which may need this processor.
                 Thread.yield();
             }
         }

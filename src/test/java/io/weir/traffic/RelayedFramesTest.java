@@ -26,7 +26,7 @@ class RelayedFramesTest {
 
     private static final int FRAMES = 10_000;
 
-    /** One program numbers frames from 1 on and sends them; the other one adds up the received numbers. */
+    /** One program numbers frames from 1 and sends them; the other adds up the numbers that it receives. */
     private static final String PROGRAMS = """
             #include <linux/bpf.h>
             #include <bpf/bpf_helpers.h>

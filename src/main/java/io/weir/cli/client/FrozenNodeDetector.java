@@ -12,11 +12,11 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Distinguishes a slow request from a frozen node, whose kernel still accepts connections. Some valid requests take a minute, so a short
- * timeout does not work. Instead, the node is probed while a request waits.
+ * Distinguishes a slow request from a frozen node, whose kernel still accepts connections. A short timeout cannot do
+ * that, because some valid requests take a minute. Instead, the node is probed while a request is pending.
  *
- * @param interval the time before each probe
- * @param timeout the time that the node has to answer a probe
+ * @param interval the delay before each probe
+ * @param timeout how long to wait for the answer to a probe
  */
 record FrozenNodeDetector(Duration interval, Duration timeout) {
 

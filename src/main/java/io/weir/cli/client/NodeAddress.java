@@ -57,7 +57,7 @@ public record NodeAddress(
                 named.orElseGet(() -> url(api.orElse(AdminApi.DEFAULT))),
                 options.keyFile(services)
                         .map(NodeAddress::read)
-                        // The key has no option, because every user of the host can read command lines.
+                        // There is no command-line option for the key, because all local users can read command lines.
                         .or(() -> services.nonBlank("WEIR_KEY")
                                 .map(text -> key(text.getBytes(StandardCharsets.UTF_8), "WEIR_KEY")))
                         .or(() -> api.flatMap(NodeAddress::key)),
@@ -74,9 +74,9 @@ public record NodeAddress(
     }
 
     /**
-     * Finds the node of a configuration file. Errors in the file are only a warning, because the node keeps running and
-     * operators need to reach it then. A missing file that no node was started with is an error, so that a typo cannot
-     * select another node.
+     * Finds the node that uses a configuration file. Errors in the file only cause a warning, because the node is still
+     * running and operators need to reach it. A missing file is an error unless a node was started with it; otherwise a
+     * typo could select another node.
      */
     public static Optional<NodeLocation> locate(
             Path file, boolean isExplicit, CommandServices services, Consumer<String> note) {
@@ -125,8 +125,8 @@ public record NodeAddress(
     }
 
     /**
-     * The key from the configuration file, or from the first key file that this user can read. The full-access key is
-     * preferred to the read-only one.
+     * Returns the key from the configuration file, or from the first key file that this user can read. Prefers the
+     * full-access key to the read-only one.
      */
     private static Optional<String> key(AdminApi api) {
         return api.apiKey()
@@ -140,7 +140,7 @@ public record NodeAddress(
         String what = "the key file " + KeyFile.name(file);
         try {
             return key(Files.readAllBytes(file), what);
-        } catch (NoSuchFileException missing) { // not passed on as the cause, because the file name could be a key
+        } catch (NoSuchFileException missing) { // not chained: the "file name" could be a secret key
             throw CommandFailure.usage(what + " cannot be read: it does not exist; name another one");
         } catch (IOException unreadable) {
             throw new CommandFailure(

@@ -44,7 +44,7 @@ public final class NodeClient {
     private static final String API = "/api/v1/";
     static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
-    /** Longer than the longest health check of a target. */
+    /** The response timeout. It exceeds the longest possible health check, which a request may have to wait for. */
     static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(75);
 
     private static final int PREFIX_BYTES = 256;
@@ -132,14 +132,14 @@ public final class NodeClient {
     }
 
     /**
-     * Returns empty if the node reports that the change was made already. The error code decides, because a full table
-     * has the same HTTP status.
+     * Sends a POST, and returns empty if the node reports that the change was already made. That is detected by the
+     * error code, because the "table full" error has the same HTTP status.
      */
     public Optional<JsonNode> postUnlessDone(String path, Map<String, ?> body) {
         return unless("not-now", send("POST", API + path, Optional.of(body)));
     }
 
-    /** Sends a request without a body. Returns empty if the node refuses it with this code. */
+    /** Sends a request without a body. Returns empty if the node refuses it with the given error code. */
     public Optional<JsonNode> callUnless(String code, String method, String path) {
         return unless(code, send(method, API + path, Optional.empty()));
     }
@@ -216,7 +216,7 @@ public final class NodeClient {
         return ViewReader.read(parsed(response), ErrorView.class);
     }
 
-    /** Whether the node is ready. Needs no key. */
+    /** Asks whether the node is ready. This request needs no API key. */
     public ReadyView ready() {
         Response response = send("GET", "/ready", Optional.empty());
         if (response.status() != 200) {
@@ -252,7 +252,7 @@ public final class NodeClient {
             http.disconnect();
             return false;
         } catch (IOException failed) {
-            // Other errors do not mean a frozen node: a reload that moves the API closes the port first.
+            // Only a timeout means a frozen node. A closed port may just mean that a reload is moving the API.
             return failed instanceof SocketTimeoutException;
         }
     }
@@ -316,8 +316,8 @@ public final class NodeClient {
                     Optional.ofNullable(System.getenv("SUDO_USER"))
                             .orElse(System.getProperty("user.name"))
                             .replaceAll("[^!-~]", "?"));
-            // Without a fixed length, Java resends the request if the connection breaks, although the node may have
-            // executed it.
+            // Without a fixed content length, Java resends the request if the connection breaks, and the node could
+            // execute it twice.
             http.setFixedLengthStreamingMode(length);
             http.setRequestProperty("Content-Type", "application/json");
         }
@@ -367,7 +367,7 @@ public final class NodeClient {
     /** The details of a refusal, one line each. */
     private static List<String> details(String message, List<HttpError.Detail> details) {
         return details.size() < 2
-                ? List.of(message.replaceFirst("^\\?", "")) // the user typed an argument, not a query parameter
+                ? List.of(message.replaceFirst("^\\?", "")) // drop the "?" that marks a query parameter
                 : details.stream()
                         .map(detail -> detail.path() + ": " + detail.message())
                         .toList();

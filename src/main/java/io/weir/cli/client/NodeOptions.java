@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /**
- * The options that select a node. The environment applies where an option is missing, then the configuration file, then
- * the default.
+ * The options that select a node. A missing option is taken from the environment, then from the configuration file,
+ * then from the default.
  */
 public final class NodeOptions {
 
@@ -70,7 +70,7 @@ public final class NodeOptions {
         return given;
     }
 
-    /** The value of -c, without the environment. */
+    /** The value of -c, ignoring WEIR_CONFIG. */
     Optional<Path> givenConfig() {
         return Optional.ofNullable(config);
     }

@@ -55,8 +55,8 @@ public final class PinOptions {
     }
 
     /**
-     * A file with errors is used only if it sets a pin path. The error may be a misspelled {@code :pin-path}, and the
-     * default path may belong to another node.
+     * Returns the pin path of a configuration file. A file with errors must set it explicitly: the error could be a
+     * misspelled {@code :pin-path}, and the default path could then select another node.
      */
     private static Path pinPath(Path config, CommandServices services, Consumer<String> note) {
         List<String> errors = new ArrayList<>();

@@ -15,7 +15,7 @@ final class Unreachable {
 
     private Unreachable() {}
 
-    /** The TCP handshake timed out. Java throws the same exception for that as for a response that never comes. */
+    /** A TCP handshake timeout. Java's own exception does not distinguish it from a read timeout. */
     static final class ConnectTimeoutException extends IOException {
         private static final long serialVersionUID = 1L;
 

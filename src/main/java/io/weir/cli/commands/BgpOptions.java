@@ -39,7 +39,7 @@ final class BgpOptions {
             description = "The routers' autonomous system (default: any other than the nodes')")
     private @Nullable Long routerAs;
 
-    /** @param morePeers all values of --peer but the first */
+    /** @param morePeers the values of --peer after the first one */
     Optional<SetupRequest.Peering> peering(List<String> morePeers) {
         refuseIf(
                 routers.isEmpty() && (as != null || routerAs != null || !morePeers.isEmpty()),

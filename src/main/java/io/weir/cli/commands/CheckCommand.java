@@ -57,8 +57,8 @@ final class CheckCommand extends PrintingCommand {
         boolean json = isJson();
         List<String> stoppers = services().stopsService(config, desired);
         if (!json) {
-            // If this line contains "no proxy", the package's postinst does not start the service on a host that
-            // forwards.
+            // The package's postinst looks for "no proxy" in this line, and then does not start the service on a host
+            // with IP forwarding enabled.
             boolean isJoined =
                     desired.settings().revisions() && desired.proxies().isEmpty();
             out().println(config + " is valid: "

@@ -10,7 +10,7 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Options that try a health check with other settings than the target has. Their names are the keys of the configuration. */
+/** Options that override a target's health check settings for one check. They are named after configuration keys. */
 final class CheckOverrideOptions {
 
     @Option(
@@ -70,7 +70,7 @@ final class CheckOverrideOptions {
     @Spec
     private CommandSpec self;
 
-    /** The options that are given, by their configuration keys. */
+    /** The options that were given, as a map from configuration key to value. */
     Map<String, Object> given() {
         Map<String, Object> given = new LinkedHashMap<>();
         for (OptionSpec option : self.options()) {

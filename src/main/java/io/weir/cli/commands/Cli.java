@@ -122,7 +122,7 @@ public final class Cli {
         return new ManualPages(commandLine(false)).pages();
     }
 
-    /** The program's completion for bash. */
+    /** Generates the bash completion script. */
     public String bashCompletion() {
         return AutoComplete.bash("weir", commandLine(false))
                 .replaceFirst("^#!.*\n", ""); // the script is sourced, not executed

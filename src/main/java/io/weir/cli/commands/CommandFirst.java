@@ -40,12 +40,12 @@ final class CommandFirst {
         return arguments;
     }
 
-    /** Whether the word is a command that stands for an option: {@code help} or {@code version}. */
+    /** Whether the word is {@code help} or {@code version}, which are aliases for the options of the same name. */
     static boolean isBuiltIn(String word) {
         return word.equals(HELP) || word.equals(VERSION);
     }
 
-    /** Whether the next word is the value of the last option: {@code status} in {@code -c status}. */
+    /** Whether the word after {@code before} is an option's value, like {@code status} in {@code -c status}. */
     private static boolean isValue(List<String> before, Supplier<CommandLine> weir) {
         if (before.isEmpty()) {
             return false;

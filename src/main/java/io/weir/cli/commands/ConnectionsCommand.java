@@ -174,7 +174,7 @@ final class ConnectionsCommand extends PrintingCommand {
         return ExitCode.DONE;
     }
 
-    /** Once rows are printed, an error is final: a fallback to the pinned table would print them again. */
+    /** An error after the first printed row is fatal, because a fallback to the pinned table would repeat rows. */
     private static long print(ConnectionPrinter printer, Runnable list) {
         try {
             list.run();

@@ -37,7 +37,7 @@ final class DrainCommand extends NodeCommand {
 
     private static final long MAX_TIMEOUT_SECONDS = ControlPlane.Drains.MAX_TIMEOUT_MS / 1000;
 
-    /** The interval between two requests while waiting. The node counts connections at most ten times a second. */
+    /** The polling interval of --wait. The node updates its connection counts at most ten times a second. */
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     /** How long --wait keeps polling an unreachable node. A drain survives a restart of the node. */
@@ -107,8 +107,8 @@ final class DrainCommand extends NodeCommand {
     }
 
     /**
-     * Selects the drains of the given proxy. The API lists the target's drains in all proxies, also those that other
-     * callers started.
+     * Keeps only the drains of the given proxy. The API lists the target's drains in all proxies, including drains that
+     * other callers started.
      */
     private JsonNode ofProxy(JsonNode drains) {
         return ViewReader.filter(

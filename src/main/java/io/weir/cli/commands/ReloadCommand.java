@@ -37,7 +37,7 @@ final class ReloadCommand extends PrintingCommand {
     @Mixin
     private final NodeOrPins node = new NodeOrPins();
 
-    /** Whether the node received the request or a signal was tried. There is no further attempt after either. */
+    /** Whether the node received the reload request or a signal was attempted. In both cases, there is no retry. */
     private boolean wasAsked;
 
     @Override
@@ -47,9 +47,9 @@ final class ReloadCommand extends PrintingCommand {
     }
 
     /**
-     * Reloads through the admin API, and falls back to SIGHUP. The edited file may name a key or certificate that is
-     * missing, or that the node does not use yet. The node must still reload, to pick up the new one or to report the
-     * failure.
+     * Reloads through the admin API, and falls back to SIGHUP. The API call can fail because the edited file names a
+     * key or certificate that is missing or not in use yet. The node must reload even then, either to load the new key
+     * or certificate, or to report the error.
      */
     private List<Change> reload() {
         try {
@@ -107,12 +107,12 @@ final class ReloadCommand extends PrintingCommand {
     }
 
     /**
-     * Warns if the file of -c differs from what the node runs. The option only locates the node, which reloads its
-     * original file.
+     * Warns if the file given with -c differs from the running configuration. That file only locates the node; the node
+     * always reloads the file that it was started with.
      */
     private void compare(Path file, NodeClient client) {
         if (Files.exists(file) && !Files.isRegularFile(file)) {
-            return; // a pipe can be read only once, and was read for the node's address
+            return; // a pipe cannot be read again; it was already read to find the node
         }
         Desired read = services().load(file).desired();
         boolean isOther = !read.settings().revisions()

@@ -55,7 +55,7 @@ final class RunCommand extends Subcommand {
         RunningNode node = start(services, request, started);
         node.awaitReady();
         if (stopping.get()) {
-            return ExitCode.DONE; // the hook ends the process
+            return ExitCode.DONE; // the shutdown hook ends the process
         }
         node.attachments().forEach(log::info);
         Desired served = node.configuration().orElse(desired);
@@ -89,8 +89,8 @@ final class RunCommand extends Subcommand {
     }
 
     /**
-     * Stops the node. If it is still starting, waits for the end of the start first, because a partial start cannot be
-     * stopped.
+     * Stops the node. If the node is still starting, first waits until the start has finished, because a half-started
+     * node cannot be stopped.
      */
     private static void stop(CompletableFuture<RunningNode> started, Logger log, String stopped) {
         try {

@@ -17,7 +17,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options of {@code weir run}, also without the command name: a configuration file, or one proxy by flags. */
+/** The options of {@code weir run} and of plain {@code weir}: a configuration file, or flags that define one proxy. */
 final class RunOptions {
 
     static final Path DEFAULT_CONFIG = Path.of("config.edn");

@@ -254,7 +254,7 @@ final class SetupCommand extends Subcommand {
             throw CommandFailure.usage(
                     "--join needs --token or --token-file, and otherwise accepts only --interface or --from: 'weir cluster invite' on a node of the cluster prints the command");
         }
-        // The token works only once, so this host's files are read first.
+        // Read this host's files first, so that an unreadable file does not waste the single-use token.
         Optional<Switchover> switchover = Optional.ofNullable(from)
                 .map(file -> new Switchover(services(), Switchover.read(services(), file, Optional.empty()), etc));
         String[] welcome = services().join(join, token.read()).split("\0", 2);
@@ -279,8 +279,8 @@ final class SetupCommand extends Subcommand {
     }
 
     /**
-     * Repeats the setup with the options of the inviting node. Empty for a third node beside a pair, because
-     * keepalived's priorities and unicast peers are generated for two.
+     * Creates a setup with the same options as the inviting node's. Returns empty for a third node that joins a pair,
+     * because keepalived's priorities and unicast peers are generated for two nodes only.
      */
     private Optional<Setup> setupBy(List<String> options) {
         SetupCommand first = new SetupCommand();

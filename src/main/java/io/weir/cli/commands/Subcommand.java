@@ -9,7 +9,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
-/** What every command has: the common options, the services, and the output streams. */
+/** The base class of all commands. It holds the common options, the services, and the output streams. */
 abstract class Subcommand implements Callable<Integer> {
 
     @ParentCommand

@@ -54,7 +54,7 @@ final class TargetCommand extends RevisingCommand {
                 !what.matches(weight == null ? "add|remove" : "add|weight"),
                 "write 'add PROXY TARGET [WEIGHT]', 'remove PROXY TARGET' or 'weight PROXY TARGET WEIGHT'");
         if (ifNeeded && what.equals("remove")) {
-            requireTargets(target.replaceFirst(":any$", "")); // a malformed target would count as removed
+            requireTargets(target.replaceFirst(":any$", "")); // otherwise a typo would pass as "already removed"
         }
     }
 
@@ -83,8 +83,8 @@ final class TargetCommand extends RevisingCommand {
     }
 
     /**
-     * Fails if the proxy has this host with a port. {@code weir drain} accepts a host without a port, so a user may
-     * omit it here too, and must not conclude that the host was removed.
+     * Fails if the user gave a host without a port, but the proxy has that host with a port. {@code weir drain} accepts
+     * a bare host, so users may try one here too, and would wrongly conclude that the target is gone.
      */
     private void requirePort(NodeClient node) {
         String host = TargetName.of(target).map(TargetName::text).orElse(target);

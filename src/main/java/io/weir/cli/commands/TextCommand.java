@@ -20,20 +20,20 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /**
- * A command that creates a revision from a whole text. It validates the text on all nodes, shows the changes, and asks
- * for confirmation.
+ * A command that creates a revision from a complete configuration text. It validates the text on all nodes, shows the
+ * changes, and asks for confirmation.
  */
 abstract class TextCommand extends RevisingCommand {
 
     /**
-     * Begins the last line of a downloaded text. That line names the parent revision, so that concurrent changes are
-     * detected.
+     * The prefix of the last line of a downloaded configuration. That line names the parent revision, so that
+     * concurrent changes are detected.
      */
     private static final String MARK = ";; made from weir revision ";
 
     private static final Pattern MARKED = Pattern.compile("^\\h*" + MARK + "(\\S+)\\h*(\\R|\\z)", Pattern.MULTILINE);
 
-    /** A string, a comment, or in group 1 a control character between tokens, such as a form feed. */
+    /** Matches an EDN string, a comment, or (as group 1) a control character between tokens, such as a form feed. */
     private static final Pattern CONTROL_AS_BLANK =
             Pattern.compile("\"(?:[^\"\\\\]++|\\\\.)*+\"|;[^\\r\\n]*+|([\\x00-\\x1f&&[^\\t\\r\\n]])");
 
@@ -64,7 +64,7 @@ abstract class TextCommand extends RevisingCommand {
         return text + (text.endsWith("\n") ? "" : "\n") + lists + MARK + revision.id() + "\n";
     }
 
-    /** Whether the text is applied even if newer revisions than its parent exist. */
+    /** Whether to apply the text even if other revisions were created after its parent revision. */
     boolean isRestore() {
         return false;
     }

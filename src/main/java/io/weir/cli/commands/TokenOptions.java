@@ -61,7 +61,7 @@ final class TokenOptions {
         }
     }
 
-    /** Reads no further than the line with the token, because standard input may be a terminal on which questions follow. */
+    /** Stops reading after the token's line, because later input may be answers to interactive questions. */
     private static String firstToken(InputStream in) throws IOException {
         StringBuilder text = new StringBuilder();
         for (int count = 0; count < MAX_BYTES; count++) {

@@ -123,7 +123,7 @@ final class TopCommand extends NodeCommand {
                     frame = TopFrame.between(before, now);
                     before = now;
                     trouble = "";
-                } catch (CommandFailure failed) { // the node may only be restarting
+                } catch (CommandFailure failed) { // not fatal, because the node may be restarting
                     trouble = String.valueOf(failed.getMessage());
                 }
             }

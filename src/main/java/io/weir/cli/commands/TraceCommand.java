@@ -155,8 +155,8 @@ final class TraceCommand extends NodeCommand {
     private static String line(PacketView packet, String verdict) {
         String in = packet.in().text();
         String out = packet.out().map(FrameView::text).orElse("");
-        // In direct return only the MAC address changes, so name the target. An ICMP error may keep its addresses in
-        // either direction.
+        // Direct return changes only the MAC address, so show the target instead of the same addresses twice. ICMP
+        // errors are excluded, because they can keep their addresses in either direction.
         if (out.equals(in)
                 && packet.verdict().equals("forwarded")
                 && !packet.in().icmp()) {

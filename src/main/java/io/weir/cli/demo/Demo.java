@@ -18,17 +18,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 
 /**
- * The steps of the demo. Each line with a tick is only printed after it was checked. The first check that fails ends
- * the demo with a {@link DemoFailure}. The demo always removes everything that it created.
+ * The steps of the demo. A line with a check mark is printed only after its claim was verified. The first check that
+ * fails ends the demo with a {@link DemoFailure}. The demo always removes everything that it created.
  */
 public final class Demo implements AutoCloseable {
 
     private static final int SERVER_PORT = 8080;
     private static final int CONNECTIONS = 1000;
     private static final long BYTES_PER_SECOND = 16L << 20;
-    /** Long enough to kill weir during the download. */
+    /** A download size that leaves enough time to kill weir during the download. */
     private static final long SHORT_DOWNLOAD = 4 * BYTES_PER_SECOND;
-    /** Long enough to start weir during the download, also on a busy machine. */
+    /** A download size that leaves enough time to start weir during the download, even on a busy machine. */
     private static final long LONG_DOWNLOAD = 12 * BYTES_PER_SECOND;
 
     private static final Path PINS = Path.of("/sys/fs/bpf/weir-demo");
@@ -85,7 +85,7 @@ public final class Demo implements AutoCloseable {
     }
 
     private void setUp() {
-        removeNetwork(); // left by a demo that was killed
+        removeNetwork(); // a killed demo may have left its network behind
         DemoNetwork.build();
         for (int number = 1; number <= DemoNetwork.SERVERS; number++) {
             servers.add(DemoProcess.start(
@@ -255,7 +255,7 @@ public final class Demo implements AutoCloseable {
 
     @Override
     public void close() {
-        Thread.interrupted(); // an interrupt must not stop the commands that follow
+        Thread.interrupted(); // clear the interrupt flag, or it would abort the cleanup commands
         try {
             removeNetwork();
             Files.deleteIfExists(config);

@@ -154,7 +154,7 @@ public final class DemoClient {
         }
     }
 
-    /** The name of the server that answered. Fails if the server saw another source than the VIP. */
+    /** Returns the name of the server that answered. Fails if the server saw a source address other than the VIP. */
     private String seenBy(String answer) throws IOException {
         String[] parts = answer.strip().split(" ");
         String vip = server.getAddress().getHostAddress();

@@ -13,8 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * A child process of the demo: this program with another command, in a network namespace. Its output is read line by
- * line.
+ * A child process of the demo: another weir command, running in a network namespace. Its output is read line by line.
  */
 final class DemoProcess implements AutoCloseable {
 

@@ -43,7 +43,7 @@ record ServerShares(Map<String, Integer> counts, Map<String, Integer> weights) {
         return new ServerShares(weights, weights);
     }
 
-    /** The names of the servers, aligned with {@link #shares}. */
+    /** The server names as column headings for {@link #shares}. */
     static String heads(Map<String, Integer> weights) {
         StringBuilder text = new StringBuilder();
         new TreeMap<>(weights).keySet().forEach(name -> text.append(String.format("%8s", name)));

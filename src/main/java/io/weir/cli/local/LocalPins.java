@@ -69,7 +69,7 @@ record LocalPins(Path pinPath) implements PinnedNode {
     @Override
     public List<String> detach(boolean force) {
         return Failures.ofKernel(() -> {
-            // Checked before the lock: the operator must hand the VIPs over first, and stop weir after that.
+            // Check the VIPs before taking the lock, because the operator must hand them over before stopping weir.
             if (!force && PinLock.holder(pinPath).isPresent()) {
                 requireNoVips();
             }

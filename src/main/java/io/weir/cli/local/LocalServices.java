@@ -50,8 +50,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
- * Implements the commands of the command line with the other packages, and translates their exceptions into exit codes
- * and messages.
+ * Implements {@link CommandServices} on this host by calling the other packages, and translates their exceptions into
+ * exit codes and messages.
  */
 public final class LocalServices implements CommandServices {
 
@@ -113,8 +113,8 @@ public final class LocalServices implements CommandServices {
     }
 
     /**
-     * Like {@link #check}, but returns a lack of room in the data path as a refusal, so that the doctor's other checks
-     * still run.
+     * Like {@link #check}, but reports a configuration that exceeds the data path's capacity as a refusal instead of
+     * throwing, so that the doctor's other checks still run.
      */
     Configuration loadForDoctor(Path file) {
         Configuration read = Failures.ofConfig(() -> NextStart.of(load(file), file));
@@ -155,8 +155,8 @@ public final class LocalServices implements CommandServices {
     }
 
     /**
-     * Adds the lack of room as a refusal, unless there are others. A start reports those first, and they give the line
-     * of a surplus SNI route.
+     * Adds the capacity error as a refusal, unless there are refusals already. Those take precedence, because a start
+     * reports them first, and because they give the line number if there are too many SNI routes.
      */
     private static Configuration refusedFor(String shortage, Configuration read) {
         return read.refusals().isEmpty()
@@ -243,7 +243,7 @@ public final class LocalServices implements CommandServices {
             if (desired.settings().control().adminApi().enabled()) {
                 AdminServer.requireFiles(desired.settings().control().adminApi());
             }
-            // Load the server's classes on the processor that is idle while the kernel zeroes the maps.
+            // Load the admin server's classes in parallel: a processor is idle while the kernel zeroes the maps.
             CompletableFuture<Void> classes =
                     desired.settings().control().adminApi().enabled()
                             ? CompletableFuture.runAsync(
@@ -251,7 +251,7 @@ public final class LocalServices implements CommandServices {
                                     Thread.ofPlatform().name("weir-warm-up").daemon()::start)
                             : CompletableFuture.completedFuture(null);
             Node node = started(request);
-            classes.exceptionally(_ -> null).join(); // starting the server reports any failure
+            classes.exceptionally(_ -> null).join(); // a failure will be reported when the server starts
             if (!listWarnings.isEmpty()) {
                 node.reloads().failed(ReloadCounts.Result.REFUSED, listWarnings);
             }

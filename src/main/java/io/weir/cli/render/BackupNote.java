@@ -14,7 +14,7 @@ public final class BackupNote {
 
     private BackupNote() {}
 
-    /** Empty unless the node has VRRP instances and is master of none. */
+    /** Returns the note if the node has VRRP instances and is the master of none of them; otherwise empty. */
     public static Optional<String> of(NodeClient node) {
         try {
             List<VipView> vips = ViewReader.read(node.get("status"), StatusRoutes.StatusView.class)
@@ -24,7 +24,7 @@ public final class BackupNote {
                     : Optional.of("this node is the backup: the traffic is on the other node, so ask there");
         } catch (CommandFailure failed) {
             if (failed.exitCode() == ExitCode.UNREACHABLE) {
-                throw failed; // otherwise the command's own request would wait for a second timeout
+                throw failed; // fail now, or the command's own request would wait for the timeout again
             }
             return Optional.empty(); // the command's own request reports the error
         }

@@ -46,7 +46,7 @@ public final class ConfigurationSummary {
     }
 
     /**
-     * Warns of listeners without an address on a host that forwards packets, because they also capture routed traffic.
+     * On a host with IP forwarding, warns of listeners without an address, because they also capture routed traffic.
      */
     public static List<String> warnings(Desired desired) {
         return forwardsPackets()

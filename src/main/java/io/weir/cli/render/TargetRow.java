@@ -48,7 +48,7 @@ public record TargetRow(
         return rows;
     }
 
-    /** Also adds each target's counters from the response of {@code GET traffic}. */
+    /** Flattens the health response into rows, and adds each target's counters from {@code GET traffic}. */
     static JsonNode json(JsonNode health, JsonNode traffic) {
         Map<List<String>, JsonNode> counters = new HashMap<>();
         traffic.path("targets").forEach(row -> counters.put(keyOf(row), row));

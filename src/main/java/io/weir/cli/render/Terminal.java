@@ -16,12 +16,12 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The terminal of this process. It shows a page that is redrawn, and reads single keys. Its old state is restored when
- * this closes or a signal ends the process. Java cannot switch terminal modes, so stty(1) does it.
+ * The terminal of this process, used to redraw a page and read single keys. Its previous modes are restored on close,
+ * or when a signal ends the process. Java cannot switch terminal modes, so stty(1) does it.
  */
 public final class Terminal implements AutoCloseable {
 
-    /** Control sequences of xterm, which compatible terminals understand, too. */
+    /** xterm control sequences, which compatible terminals also support. */
     private static final String ENTER_PAGE = "\u001b[?1049h\u001b[?25l";
 
     private static final String LEAVE_PAGE = "\u001b[?25h\u001b[?1049l";
@@ -99,7 +99,7 @@ public final class Terminal implements AutoCloseable {
     /** @param lines the page, which must fit the current size */
     public void draw(List<String> lines) {
         StringBuilder page = new StringBuilder(
-                TOP_LEFT); // erase each line first: after a full line, erasing would remove its last character
+                TOP_LEFT); // erase before writing: erasing after a full-width line would remove its last character
         for (int i = 0; i < lines.size(); i++) {
             page.append(i == 0 ? "" : "\r\n").append(REST_OF_LINE).append(ControlCharacters.replaceAll(lines.get(i)));
         }

@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
  */
 public record TopFrame(List<TopRow> targets, Map<String, Double> failedWithoutTargetPerSec) {
 
-    /** The number of lines other than rows: the page header, the table heading, and the count of hidden rows. */
+    /** The number of lines that are not target rows: the page header, the table heading, and the hidden row count. */
     private static final int OTHER_LINES = 5;
 
     private static final TargetRow NEW_TARGET = ViewReader.read(MissingNode.getInstance(), TargetRow.class);

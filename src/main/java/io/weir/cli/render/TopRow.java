@@ -68,7 +68,7 @@ public record TopRow(
                 rate.applyAsDouble(VolumeView::bytesToClient));
     }
 
-    /** The rate of a counter. A counter that has decreased was reset to 0. */
+    /** The per-second rate of a counter. If the counter has decreased, assumes that it restarted from 0. */
     static double rate(long before, long now, double seconds) {
         return (now < before ? now : now - before) / seconds;
     }

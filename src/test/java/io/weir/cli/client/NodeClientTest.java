@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The client with a server that answers slowly, in part, or not at all. */
+/** Tests the client against a server that answers slowly, in part, or not at all. */
 class NodeClientTest {
 
     private static final String ROWS = "\"connections\":[" + "{},".repeat(1000) + "{}]";

@@ -90,7 +90,7 @@ class CliTest {
         assertThat(services.started).isNull();
     }
 
-    /** Every option that {@code weir} takes without a command, before every command. */
+    /** Combines each option of plain {@code weir} with each command, with the option first. */
     static Stream<Arguments> optionsBeforeCommands() {
         return commands()
                 .filter(command -> !command.isEmpty() && !command.equals("run"))
@@ -183,7 +183,7 @@ class CliTest {
     }
 
     @Test
-    void check_reports_a_problem_that_would_stop_the_service_once_as_an_error() {
+    void check_reports_a_service_stopping_problem_as_a_single_error() {
         services.missing = List.of("no address", "no route");
         services.stoppers = List.of("no address");
         assertThat(run("check", "web.edn")).isEqualTo(ExitCode.USAGE);
@@ -230,7 +230,7 @@ class CliTest {
     }
 
     @Test
-    void help_lists_every_command_on_one_line_under_a_task() {
+    void help_lists_every_command_on_one_line_under_a_heading() {
         assertThat(run("--help")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
                 .contains("\n\nTroubleshoot:\n  doctor       Diagnose this host's network setup\n  explain ");
@@ -244,7 +244,7 @@ class CliTest {
 
     @ParameterizedTest
     @MethodSource("commands")
-    void help_fits_80_columns_and_fills_its_paragraphs(String command) {
+    void help_is_wrapped_to_80_columns_without_short_lines(String command) {
         assertThat(run((command + " --help").strip().split(" "))).isEqualTo(ExitCode.DONE);
         List<String> lines = out.toString().lines().toList();
         assertThat(lines).isNotEmpty().allSatisfy(line -> assertThat(line).hasSizeLessThanOrEqualTo(80));
@@ -309,14 +309,14 @@ class CliTest {
     }
 
     @Test
-    void status_names_settings_of_the_host_that_stop_traffic() {
+    void status_lists_host_settings_that_block_traffic() {
         services.obstacles = List.of("the firewall drops something: accept it");
         assertThat(run("status", "--pin-path", "/pins")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).startsWith("warning: the firewall drops something: accept it\n");
     }
 
     @Test
-    void json_has_the_names_in_kebab_case() {
+    void json_field_names_are_in_kebab_case() {
         assertThat(run("status", "--json", "--pin-path", "/pins")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
                 .contains("\"source\" : \"data-path\"", "\"bytes-to-target\" : 300", "\"reason\" : \"not_service\"");

@@ -82,7 +82,8 @@ class ConnectionPrinterTest {
 
     @Test
     void an_interrupted_list_is_reported_as_a_failure() throws IOException {
-        // The second page is requested before the first is printed, so the output cannot tell when to stop the node.
+        // Use a server that serves only the first page. Stopping a real node once output appears would be too late,
+        // because the second page is requested before the first is printed.
         HttpServer firstPageOnly = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
         try (Rig rig = new Rig()) {
             rig.flows.add(1_200);

@@ -63,7 +63,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void a_file_without_a_whole_token_is_refused_and_not_quoted() throws IOException {
+    void a_file_without_a_complete_token_is_refused_without_printing_its_content() throws IOException {
         Path cut = Files.writeString(directory.resolve("token"), "6c1f".repeat(15));
         String file = cut.toString();
 
@@ -156,7 +156,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.1", "10.0.0.1:any"})
-    void a_target_without_a_port_is_removed_by_its_address_with_or_without_any(String target) {
+    void a_portless_target_can_be_removed_with_or_without_the_any_suffix(String target) {
         rig.operations.replace(ConfigFile.parse(
                 "{:proxies [{:name \"web\" :listen {:interfaces [\"eth0\"] :ports [80 81]} :default-target [\"10.0.0.1\" \"10.0.0.2\"]}]}",
                 ""));

@@ -90,7 +90,7 @@ class SetupCommandTest {
 
     @ParameterizedTest
     @CsvSource({"10.0.0.251", "127.0.0.1"})
-    void this_host_can_be_a_backend_unless_it_is_one_of_a_pair(String own) {
+    void this_host_can_be_a_backend_unless_it_is_part_of_a_pair(String own) {
         assertThat(answer("y", "--vip", "192.0.2.80", "--target", own + ":8080"))
                 .isZero();
         assertThat(services.written.values()).anyMatch(text -> text.contains("{:ip \"" + own + "\" :port 8080}"));
@@ -101,7 +101,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void a_wrong_option_ends_the_questions() {
+    void an_invalid_option_aborts_the_interactive_setup() {
         assertThat(answer("192.0.2.80;;;10.0.0.1;", "--interface", "eth7")).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString()).contains("eth7 has no address");
     }
@@ -149,7 +149,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void nothing_is_written_without_a_yes() {
+    void nothing_is_written_without_confirmation() {
         services.answer = Optional.of("n");
         assertThat(setup()).isZero();
         assertThat(services.asked).isEqualTo("Write this? [y/N] ");

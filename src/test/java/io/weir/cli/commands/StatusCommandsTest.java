@@ -65,7 +65,7 @@ class StatusCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void status_as_json_has_the_names_of_the_api() throws IOException {
+    void status_as_json_uses_the_field_names_of_the_admin_api() throws IOException {
         count();
         JsonNode status = json("status", "--json");
 

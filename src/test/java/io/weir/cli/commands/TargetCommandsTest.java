@@ -65,7 +65,7 @@ class TargetCommandsTest extends NodeCommandFixture {
                 HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", call -> {
                     int number = requests.incrementAndGet();
                     call.getRequestBody().readAllBytes();
-                    if (number == 1 || number > 5) { // the others get no answer, as from a node that has just died
+                    if (number == 1 || number > 5) { // the other requests get no answer, as if the node had just died
                         String status = number == 1 ? "draining" : "completed";
                         call.sendResponseHeaders(200, 0);
                         call.getResponseBody()
@@ -142,7 +142,7 @@ class TargetCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void health_is_shown_forced_and_checked() throws IOException {
+    void the_health_command_shows_forces_and_checks_target_health() throws IOException {
         assertThat(run("health", "web", FIRST.toString(), "--force", "unhealthy"))
                 .isEqualTo(ExitCode.DONE);
         assertThat(out.toString().lines())

@@ -50,7 +50,7 @@ class DemoTrafficTest {
         }
     }
 
-    /** The client's error for a download that was changed on the way; empty if it finds none. */
+    /** Returns the client's error for a download that was altered in transit; empty if it detects none. */
     private static String download(java.util.function.UnaryOperator<byte[]> change) throws Exception {
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Thread answering = answer(server, out -> {
@@ -87,7 +87,7 @@ class DemoTrafficTest {
                 BufferedReader request = new BufferedReader(
                         new InputStreamReader(connection.getInputStream(), StandardCharsets.US_ASCII));
                 while (!request.readLine().isEmpty()) {
-                    continue; // closing with unread bytes would reset
+                    continue; // closing with unread bytes would reset the connection
                 }
                 answer.to(connection.getOutputStream());
             } catch (IOException e) {

@@ -82,21 +82,21 @@ class RoomCheckTest {
     }
 
     @Test
-    void thousands_of_routes_fit_if_they_share_a_table() throws IOException {
+    void thousands_of_routes_fit_if_they_share_a_target_table() throws IOException {
         assertThat(program.check(file(6000, PAIR.replace("#", "443"))).warnings())
                 .isEmpty();
     }
 
     @Tag("slow")
     @Test
-    void a_lack_of_room_that_depends_on_dns_results_is_only_a_warning() throws IOException {
+    void a_capacity_error_that_depends_on_dns_results_is_only_a_warning() throws IOException {
         assertThat(program.check(file(6000, PAIR.replace(":ip \"10.0.0.2\"", ":host \"app.example\"")))
                         .warnings())
                 .anySatisfy(line -> assertThat(line).contains("if each host name", "slots are taken"));
     }
 
     @Test
-    void doctor_reports_a_lack_of_room_and_continues_its_checks() throws IOException {
+    void doctor_reports_a_capacity_error_and_continues_its_checks() throws IOException {
         Path file = Files.writeString(
                 directory.resolve("weir.edn"), """
                 {:proxies [{:name "web" :listen {:interfaces [%s] :ports [%s]} :default-target {:host "a.invalid" :port 1}}]}

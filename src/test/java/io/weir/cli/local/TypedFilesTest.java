@@ -121,7 +121,7 @@ class TypedFilesTest {
                 .hasMessage(config + ":4: settings.admin-api.tls: " + why.replace("DIR", directory.toString()));
     }
 
-    /** Encodings that editors save in. */
+    /** The encodings in which text editors save files. */
     static Stream<Arguments> encodings() {
         return Stream.of("UTF-8", "UTF-16LE", "UTF-16BE")
                 .flatMap(charset -> Stream.of("", "\ufeff").map(mark -> Arguments.of(charset, mark)));

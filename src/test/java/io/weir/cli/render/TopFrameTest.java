@@ -102,7 +102,7 @@ class TopFrameTest {
     }
 
     @Test
-    void a_target_of_several_groups_is_one_row_and_the_rows_of_several_proxies_add_up() throws IOException {
+    void a_target_has_one_row_per_proxy_and_the_rows_add_up() throws IOException {
         String[] rows = {row("a", "t", 0, 4, 0, 0), row("a", "t", 0, 4, 0, 0), row("b", "t", 0, 3, 0, 0)};
         TopFrame frame = TopFrame.between(sample(1, rows), sample(2, rows));
         assertThat(frame.targets()).hasSize(2);

@@ -7,7 +7,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Token buckets for rate limits, per client or per target. One connection costs as many tokens as a second has jiffies.
+ * Token buckets for rate limits, per client or per target. One connection costs HZ tokens, so that a bucket gains a
+ * whole number of tokens per jiffy.
  */
 final class Buckets<T> {
 
@@ -15,7 +16,7 @@ final class Buckets<T> {
 
     private final Map<T, Level> levels = new HashMap<>();
 
-    /** Whether the limit allows a new flow. Takes a connection from the bucket if the limit counts attempts. */
+    /** Whether the limit allows a new flow. Charges the bucket if the limit counts attempts. */
     boolean begins(T of, Optional<Rate> limit, boolean isTcp, long now) {
         if (limit.isEmpty() || limit.get().count() == Rate.Count.ATTEMPTS) {
             return take(of, limit, now);
@@ -23,7 +24,7 @@ final class Buckets<T> {
         return !isTcp || left(of, limit.get(), now) >= Setup.HZ;
     }
 
-    /** Takes a connection from the bucket for a completed handshake, if the limit counts handshakes. */
+    /** Charges the bucket for a completed handshake, if the limit counts handshakes. */
     boolean completes(T of, Optional<Rate> limit, long now) {
         return take(of, limit.filter(rate -> rate.count() == Rate.Count.HANDSHAKES), now);
     }
@@ -34,7 +35,7 @@ final class Buckets<T> {
         return Math.min(most, before.left + (now - before.at) * limit.perSecond());
     }
 
-    /** Takes one connection from a bucket; false if it is empty. */
+    /** Charges the bucket for one connection. Returns false if it has too few tokens. */
     private boolean take(T of, Optional<Rate> limit, long now) {
         if (limit.isEmpty()) {
             return true;

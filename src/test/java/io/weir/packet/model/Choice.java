@@ -56,7 +56,7 @@ final class Choice {
         return Optional.empty();
     }
 
-    /** The listener with the packet's VIP; otherwise, for packets without a VLAN tag, that of the interface. */
+    /** The listener for the packet's VIP. If there is none, packets without a VLAN tag use the interface's listener. */
     Optional<Setup.Listener> listener(Reading packet, Side side) {
         List<Setup.Listener> right = setup.listeners().stream()
                 .filter(listener -> listener.port() == packet.destinationPort)
@@ -111,7 +111,7 @@ final class Choice {
                         || (how == How.DATAGRAMS && setup.members(slice, false).contains(target));
     }
 
-    /** The targets in the order in which they are tried: from the flow's slot on, around the whole table. */
+    /** The targets in the order in which they are tried: starting at the flow's slot and wrapping around the table. */
     List<Integer> inTurn(Setup.Listener listener, Reading packet) {
         List<Integer> slots = slots(group(listener, packet), packet.family);
         boolean persistent =

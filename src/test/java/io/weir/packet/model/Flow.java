@@ -9,7 +9,7 @@ import io.weir.packet.Tables.State;
 import java.util.EnumSet;
 import java.util.Set;
 
-/** What is known of a connection, from its first packet on. */
+/** The model's record of a connection, created by its first packet. */
 final class Flow {
 
     static final int FIN_CLIENT = 1;

@@ -118,7 +118,7 @@ final class Histories {
         return chance(30) ? setup.withTotals() : setup;
     }
 
-    /** Rates whose buckets are refilled in half seconds without a remainder. */
+    /** Sometimes picks a rate limit. Its bucket gains a whole number of tokens per half second. */
     private Optional<Rate> limit() {
         return chance(15)
                 ? Optional.of(new Rate(1 + random.nextInt(2), 1 + random.nextInt(4), any(Rate.Count.values())))
@@ -198,8 +198,8 @@ final class Histories {
     }
 
     /**
-     * A flow's age in milliseconds. Avoids exactly one second, where an RST stops being early: the programs' clock has moved
-     * since, but the model's has not.
+     * A random flow age in milliseconds. Avoids exactly one second, the limit for an early RST: the programs' clock
+     * keeps running while the model's stands still, so they could disagree.
      */
     private int age() {
         int seconds = random.nextInt(20);
@@ -229,7 +229,7 @@ final class Histories {
         return kind < 50 ? fromTarget(model) : fromClient();
     }
 
-    /** The kinds of messages from peers about a flow. */
+    /** The kinds of flow reports that peers send. */
     enum What {
         CARRIES,
         ENDED,

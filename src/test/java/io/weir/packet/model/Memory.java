@@ -94,7 +94,7 @@ final class Memory {
         return table.flows().stream().filter(flow -> flow.isIn(Flow.SHADOWED)).count();
     }
 
-    /** Whether there is room for one more flow of a peer. */
+    /** Whether the table can hold one more replicated flow. */
     boolean takesShadow(Setup setup) {
         return shadowCount() < full(setup);
     }
@@ -216,7 +216,7 @@ final class Memory {
         return Confirmation.DONE;
     }
 
-    /** Ends a flow before its time. Its record stays until expiry takes it away, which these tests do not run. */
+    /** Ends a flow before its timeout. Its record stays, because these tests do not run expiry. */
     void end(Flow flow) {
         flow.state = State.REPLACED;
         count(flow.target, Count.ACTIVE, -1);

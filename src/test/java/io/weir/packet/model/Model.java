@@ -149,7 +149,7 @@ final class Model {
         return true;
     }
 
-    /** Whether a UDP flow must leave its target. This is checked once per second. */
+    /** Whether a UDP flow must move to another target. This is checked once per second. */
     private boolean leavesTarget(Side side, Reading packet, Flow flow) {
         if (memory.now - flow.asked < Setup.HZ) {
             return false;

@@ -169,8 +169,8 @@ class ModelTest {
     }
 
     /**
-     * Whether the frame has an IPv6 address that cannot be routed: link-local, multicast or loopback. A next hop that is already
-     * known is still used.
+     * Whether the frame has an IPv6 address that cannot be routed: link-local, multicast or loopback. The data path
+     * still forwards such a frame if it has a cached next hop.
      */
     private static boolean isScoped(byte[] frame) {
         Reading packet = new Reading(frame);
@@ -183,8 +183,8 @@ class ModelTest {
     }
 
     /**
-     * Whether BPF_PROG_TEST_RUN accepts the frame: it must fit into a page with a driver's reserve, and a TC program needs at
-     * least an IP header.
+     * Whether BPF_PROG_TEST_RUN accepts the frame. It must fit into a page together with headroom and tailroom, and for
+     * a TC program it must contain at least an IP header.
      */
     private static boolean runs(byte[] frame) {
         return frame.length <= LONGEST && frame.length >= 14 + 40;

@@ -45,7 +45,7 @@ final class Output {
                 && Way.hasGateway(packet.destination);
     }
 
-    /** Ends the translation for obstacles that drop the packet or pass it on unchanged. */
+    /** Throws a {@link Refusal} if the obstacle makes the data path drop the packet or pass it on unchanged. */
     static void requireNoRefusal(Reason obstacle) throws Refusal {
         if (obstacle.verdict() == Reason.Verdict.DROPPED || obstacle.verdict() == Reason.Verdict.PASSED) {
             throw new Refusal(obstacle);
@@ -76,7 +76,8 @@ final class Output {
     }
 
     /**
-     * Packets to a link-local address that need the kernel's stack are not sent: the stack would use another interface or none.
+     * The obstacle for a packet to a link-local address. Such a packet is not sent if it needs the kernel's stack,
+     * because the stack would choose another interface or none.
      */
     private static Reason linkObstacle(Reading packet, Way way) {
         if (packet.tagged || packet.options || packet.bytes() > way.side().mtu()) {

@@ -42,7 +42,9 @@ final class Peers {
         return told.age().toSeconds() * Setup.HZ;
     }
 
-    /** Adds a peer's flow, and takes it over at once if this node has picked up its packets. */
+    /**
+     * Adds a peer's flow. If this node has already adopted the connection mid-stream, it takes the flow over at once.
+     */
     void put(NodeId owner, FlowRecord told, Choice choice, Setup setup) {
         if (putShadow(owner, told, setup)
                 && memory.table.ofClient(PeerFlows.key(told), Flow.PICKED_UP, memory.now) != null) {
@@ -61,7 +63,7 @@ final class Peers {
         if (standing != null) {
             boolean same = standing.answer().equals(flow.answer());
             if (!same && !standing.owner.equals(owner) && memory.now - standing.created < age(told)) {
-                return false; // of two connections from one client port, the later one wins
+                return false; // the later of two connections from one client port wins
             }
             if (same) {
                 standing.owner = owner;
@@ -121,7 +123,7 @@ final class Peers {
         }
     }
 
-    /** Finds out which target of this node a flow goes to; false if none. */
+    /** Resolves a flow's target among this node's targets. Returns false if it is not one of them. */
     static boolean resolve(Flow flow, Choice choice) {
         return choice.target(flow.address, flow.port)
                 .map(index -> {

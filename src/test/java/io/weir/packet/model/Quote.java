@@ -11,7 +11,7 @@ import io.weir.model.IpAddress.Family;
 import io.weir.packet.Packet;
 import io.weir.packet.Tables.Key;
 
-/** The packet that an ICMP error quotes, as far as it is quoted. */
+/** The possibly truncated packet that an ICMP error quotes. */
 final class Quote {
 
     Reason refused;

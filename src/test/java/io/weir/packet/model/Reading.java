@@ -165,7 +165,7 @@ final class Reading {
     private int fragment() {
         int cut = frame.u16(transport + 2);
         identification = frame.u32(transport + 4);
-        // A packet with two fragment headers has two faults, and both are recorded.
+        // Accumulate the flags, because a packet with two fragment headers can be both a first and a later fragment.
         later |= (cut & 0xfff8) != 0;
         first |= (cut & 0xfff8) == 0 && (cut & 1) != 0;
         return 8;

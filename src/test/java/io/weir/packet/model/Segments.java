@@ -21,7 +21,7 @@ final class Segments {
                 && ((packet.frame.u32(packet.transport + 8) - flow.acknowledgment) & 0xffffff) == 0;
     }
 
-    /** The number that acknowledges a packet with FIN. */
+    /** The acknowledgment number that covers a packet's data and its FIN. */
     static int behindFin(Reading packet) {
         return packet.frame.u32(packet.transport + 4) + payload(packet) + 1;
     }

@@ -48,7 +48,7 @@ final class Table {
                 .orElse(null);
     }
 
-    /** All flows of the same client's port, in whatever state. */
+    /** All flows from the same client port, in any state. */
     List<Flow> ofPort(Flow flow) {
         return flows.stream()
                 .filter(other ->

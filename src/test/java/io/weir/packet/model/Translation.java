@@ -45,7 +45,7 @@ final class Translation {
         route(new Way(Reason.NONE, Side.LOOPBACK, Mac.NONE));
     }
 
-    /** Sets the destination MAC of the loopback interface, which accepts only frames to itself. */
+    /** Sets the destination MAC to the loopback interface's own, because it accepts no other frames. */
     void toLoopback() {
         frame.put(0, Mac.NONE.bytes());
     }
@@ -65,13 +65,17 @@ final class Translation {
         }
         frame.adjust(check, before, flow.address().bytes());
         frame.adjust(check, oldPort, frame.slice(port, port + 2));
-        // Zero means "no checksum" in UDP. XDP treats TCP in the same way, where both forms are equal.
+        // In UDP, zero means "no checksum", so write 0xffff instead. XDP does the same for TCP, where both values are
+        // equivalent.
         if (frame.u16(check) == 0 && (packet.protocol == UDP || byXdp)) {
             frame.put16(check, 0xffff);
         }
     }
 
-    /** The quoted packet travelled in the other direction, so the addresses are written in the reverse order. */
+    /**
+     * Translates an ICMP error. The quoted packet travelled in the other direction, so its source and destination are
+     * swapped.
+     */
     void translateError(Quote quote, Rewrite flow) {
         int from = packet.transport;
         int checksum = frame.u16(from + 2);

@@ -64,8 +64,8 @@ final class Unconfirmed {
                 && (packet.tcpFlags & (SYN | RST)) == 0
                 && payload(packet) != 0) {
             half.another =
-                    // a SYN is never answered with data, and the tests have no direct connection that a bare ACK could
-                    // belong to
+                    // data never answers a SYN, so it belongs to another connection; in these tests a bare ACK never
+                    // does
                     true;
             return null;
         }
@@ -104,8 +104,8 @@ final class Unconfirmed {
     }
 
     /**
-     * Whether a client's packet belongs to a newer connection that started on this node. Connections that were picked up did not
-     * start here.
+     * Whether a client's packet belongs to a newer connection that started on this node. Connections adopted mid-stream
+     * do not count.
      */
     boolean isBegunAnew(Reading packet) {
         Flow half = memory.table.ofClient(packet.key(), Flow.HALF_OPEN, memory.now);
@@ -245,7 +245,11 @@ final class Unconfirmed {
                 .orElse(null);
     }
 
-    /** A client's packet whose flow is half open. @param isNew whether this packet began it */
+    /**
+     * Handles a client's packet whose flow is half open.
+     *
+     * @param isNew whether this packet created the flow
+     */
     private Found goOn(Reading packet, Flow half, boolean isNew) throws Refusal {
         if (packet.later) {
             return new Found(half, false, false);

@@ -10,7 +10,7 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * The route of the kernel to an address, as {@link io.weir.packet.Surroundings} has set it up.
+ * The kernel's route to an address, as {@link io.weir.packet.Surroundings} has set it up.
  *
  * @param obstacle why the packet cannot be sent directly; NONE if it can
  * @param next the next hop's MAC
@@ -57,7 +57,7 @@ record Way(Reason obstacle, Side side, Mac next) {
         return side(address).equals(Optional.of(side)) && !isOwn(address);
     }
 
-    /** Whether packets from an address may have a VLAN tag, because the route leads to an interface on top of others. */
+    /** Whether packets from an address may have a VLAN tag, which is so if its route uses a stacked interface. */
     static boolean mayBeTagged(IpAddress address) {
         return side(address).filter(side -> side == Side.UNLINKED).isPresent() && !isOwn(address);
     }
@@ -96,7 +96,7 @@ record Way(Reason obstacle, Side side, Mac next) {
     private static boolean isOwn(IpAddress address) {
         if (address.family() == IpAddress.Family.V4) {
             long host = address.low() & 255;
-            return host == 254 || host == 255; // the lowest address is an ordinary host since Linux 5.14
+            return host == 254 || host == 255; // host 0 is not a broadcast address since Linux 5.14
         }
         boolean forwards = !side(address).equals(Optional.of(Side.QUIET));
         return address.low() == 0xfe || (address.low() == 0 && forwards);
