@@ -103,7 +103,7 @@ class ArchitectureTest {
         "config.setup.., model.. config.setup..",
         "config.edn.., model.. config.edn..",
         "cluster.revision.., model.. engine linux.files cluster.revision..",
-        "admin.views.., model.. policy engine api probe stats flow admin admin.views..",
+        "admin.views.., model.. policy engine api probe stats flow config admin admin.views..",
         "cli.client.., model.. admin admin.routes cli cli.client..",
         "cli.render.., model.. policy engine api stats admin.routes admin.views node cli cli.client cli.render..",
         "dataplane.abi.., model.. engine linux.. dataplane.abi..",

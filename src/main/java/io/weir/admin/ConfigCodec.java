@@ -1,58 +1,63 @@
 package io.weir.admin;
 
+import io.weir.config.ConfigError;
+import io.weir.config.ConfigException;
+import io.weir.config.ConfigParts;
+import io.weir.config.ConfigTree;
+import io.weir.config.edn.Secrets;
 import io.weir.model.Desired;
-import io.weir.model.Group;
-import io.weir.model.HealthCheck;
-import io.weir.model.Proxy;
 import io.weir.model.Settings;
-import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * Converts configurations to and from plain trees, using the keys and rules of the configuration file. A tree consists
- * of maps with string keys, lists, strings, numbers, booleans and {@code Optional}s (an empty one means null). Any
- * other value is written as its text.
- *
- * <p>The methods that parse throw an {@link HttpError} that lists all errors.
+ * Adapts the configuration's reader ({@link ConfigParts}) and writer ({@link ConfigTree}) to the admin API: responses
+ * omit secrets, and configuration errors become an {@link HttpError} that lists all of them.
  */
-public interface ConfigCodec {
+public final class ConfigCodec {
 
-    /** Runs the work, and converts any configuration errors that it throws into an {@link HttpError}. */
-    <T> T checked(Supplier<T> work);
-
-    /** The JSON schemas of the configuration and its parts, by name. They refer to each other in OpenAPI style. */
-    Map<String, Object> schemas();
+    private ConfigCodec() {}
 
     /** The whole configuration, without secrets. */
-    Map<String, Object> tree(Desired desired);
+    public static Map<String, Object> tree(Desired desired) {
+        return HiddenSecrets.hide(ConfigTree.of(desired));
+    }
 
     /** As {@link #tree}, but hides the arguments of {@code :commands}. For callers with the read-only key. */
-    Map<String, Object> readOnlyTree(Desired desired);
+    public static Map<String, Object> readOnlyTree(Desired desired) {
+        Settings settings = desired.settings();
+        return tree(
+                new Desired(desired.proxies(), settings.withCommands(Secrets.withoutArguments(settings.commands()))));
+    }
 
-    Map<String, Object> tree(Proxy proxy);
+    /** Parses the source of a route in a path or query. */
+    public static SourceRoute.Source source(String text) {
+        return checked(() -> ConfigParts.source(text));
+    }
 
-    Map<String, Object> tree(SourceRoute route);
+    /** Parses and normalizes the server name of an SNI route in a path or query. */
+    public static String sniHostname(String text) {
+        return checked(() -> ConfigParts.sniHostname(text));
+    }
 
-    Map<String, Object> tree(SniRoute route);
+    /** Runs the work, and converts any configuration errors that it throws into an {@link HttpError}. */
+    public static <T> T checked(Supplier<T> work) {
+        try {
+            return work.get();
+        } catch (ConfigException refused) {
+            throw refusal(refused);
+        }
+    }
 
-    Proxy proxy(Object tree, Settings settings);
-
-    /** Parses a source route for the given proxy. */
-    SourceRoute sourceRoute(Object tree, Settings settings, Proxy proxy);
-
-    SourceRoute.Source source(String text);
-
-    /** Parses an SNI route for the given proxy. */
-    SniRoute sniRoute(Object tree, Settings settings, Proxy proxy);
-
-    /** Parses and normalizes the server name of an SNI route. */
-    String sniHostname(String text);
-
-    /** Parses a group of targets for the given proxy. */
-    Group group(Object tree, Settings settings, Proxy proxy);
-
-    /** Parses a health check. Keys that the tree omits take their values from {@code base}. */
-    HealthCheck healthCheck(Object tree, HealthCheck base);
+    /** Includes the line numbers if the configuration came from a file. */
+    public static HttpError refusal(ConfigException refused) {
+        return HttpError.invalid(refused.errors().stream()
+                .map(error -> new HttpError.Detail(
+                        error.path(),
+                        refused.fileName().isEmpty()
+                                ? JsonWording.of(error.message())
+                                : new ConfigError("", error.line(), error.message()).render(refused.fileName())))
+                .toList());
+    }
 }

@@ -37,7 +37,6 @@ import java.util.function.Supplier;
  * @param stats connection statistics
  * @param diagnosis failed connections, explanations and traces
  * @param cluster the node's cluster
- * @param config parses and writes configurations
  * @param notices subscribes to changes of targets, VIPs and peers; its argument is the queue size
  * @param reload reloads the configuration; empty if the node has no configuration file
  * @param configurations revisions, and differences from the peers
@@ -61,7 +60,6 @@ public record ManagedNode(
         Stats stats,
         Diagnosis diagnosis,
         Cluster cluster,
-        ConfigCodec config,
         IntFunction<Subscription<Notice>> notices,
         Optional<Reload> reload,
         Configurations configurations,

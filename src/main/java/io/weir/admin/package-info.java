@@ -1,6 +1,6 @@
 /**
  * The admin API: HTTP and JSON on top of the Java API. This package holds its error responses, the shared Jetty setup,
- * and its interfaces to the node ({@link io.weir.admin.ManagedNode}) and to the configuration parser ({@link
+ * and its interface to the node ({@link io.weir.admin.ManagedNode}) and its adapter for the configuration parser ({@link
  * io.weir.admin.ConfigCodec}). Each subpackage uses only those listed before it:
  * <ul>
  * <li>{@code views}: the node's state as JSON

@@ -26,7 +26,6 @@ import io.weir.node.peers.StoredClientLists;
 import io.weir.node.reload.AdminReload;
 import io.weir.node.reload.ConfigSource;
 import io.weir.node.reload.ConfigWatch;
-import io.weir.node.reload.FileCodec;
 import io.weir.node.reload.ManagementServers;
 import io.weir.node.reload.OwnFile;
 import io.weir.node.reload.Reload;
@@ -179,7 +178,6 @@ public final class Daemon implements RunningNode, Configurations {
                 node.stats(),
                 node.diagnosis,
                 node.cluster(),
-                new FileCodec(),
                 node.engine::subscribe,
                 source.map(from -> new AdminReload(reload, from)),
                 this,

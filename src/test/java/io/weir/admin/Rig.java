@@ -39,7 +39,6 @@ import io.weir.node.operations.NodeStats;
 import io.weir.node.operations.Probes;
 import io.weir.node.operations.StoredClients;
 import io.weir.node.operations.TrackedConnections;
-import io.weir.node.reload.FileCodec;
 import io.weir.policy.VipRole;
 import io.weir.probe.CheckResult;
 import io.weir.probe.NameStatus;
@@ -279,7 +278,6 @@ public final class Rig implements AutoCloseable {
                 new Measured(),
                 new Diagnosis(engine::snapshot, new FakeInspection(), new FailureLog(failures), counted),
                 cluster,
-                new FileCodec(),
                 engine::subscribe,
                 Optional.of(new Reloading()),
                 configurations,
@@ -314,7 +312,7 @@ public final class Rig implements AutoCloseable {
                 }
                 return new ManagedNode.Outcome("nothing has changed", List.of());
             } catch (ConfigException refused) {
-                throw FileCodec.refusal(refused);
+                throw ConfigCodec.refusal(refused);
             }
         }
     }

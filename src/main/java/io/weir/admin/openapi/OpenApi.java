@@ -25,7 +25,7 @@ public final class OpenApi {
         schemas = new Schemas(configuration);
     }
 
-    /** @param configuration the result of {@link io.weir.admin.ConfigCodec#schemas} */
+    /** @param configuration the result of {@link io.weir.config.ConfigSchemas#all} */
     public static ObjectNode of(List<Route> routes, Map<String, Object> configuration, String version) {
         return new OpenApi(configuration).document(routes, version);
     }

@@ -37,7 +37,7 @@ final class Schemas {
     private final Map<String, JsonNode> components = new TreeMap<>();
     private final Map<String, Class<?>> views = new HashMap<>();
 
-    /** @param configuration {@link io.weir.admin.ConfigCodec#schemas} */
+    /** @param configuration {@link io.weir.config.ConfigSchemas#all} */
     Schemas(Map<String, Object> configuration) {
         configuration.forEach((name, schema) -> written.set(name, ApiJson.node(schema)));
     }

@@ -1,5 +1,6 @@
 package io.weir.admin.routes;
 
+import io.weir.admin.ConfigCodec;
 import io.weir.admin.HttpErrors;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.views.ApiJson;
@@ -45,8 +46,8 @@ public final class ConfigRoutes {
                 .answers(Shape.config("Configuration"))
                 .by(request -> RouteResponse.ok(new ApiJson.Tree(
                         request.may(Route.Access.WRITE)
-                                ? node.config().tree(desired())
-                                : node.config().readOnlyTree(desired())))));
+                                ? ConfigCodec.tree(desired())
+                                : ConfigCodec.readOnlyTree(desired())))));
         node.reload().ifPresent(reload -> routes.addAll(of(reload)));
         return routes;
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.admin.routes;
 
+import io.weir.config.ConfigParts;
+import io.weir.admin.ConfigCodec;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.engine.RefusedException;
@@ -118,7 +120,9 @@ record OneTargetRoutes(ManagedNode node) {
     }
 
     private Target parsed(String text, Proxy proxy) {
-        return node.config().group(text, node.settings(), proxy).targets().getFirst();
+        return ConfigCodec.checked(() -> ConfigParts.group(text, node.settings(), proxy))
+                .targets()
+                .getFirst();
     }
 
     /**

@@ -1,5 +1,7 @@
 package io.weir.admin.routes;
 
+import io.weir.config.ConfigParts;
+import io.weir.admin.ConfigCodec;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.engine.RefusedException;
@@ -123,7 +125,7 @@ public record ProbeRoutes(ManagedNode node) {
         Optional<String> proxy = text(keys, "proxy");
         Probe base =
                 proxy.map(name -> configured(name, target)).orElseGet(() -> new Probe(target, HealthCheck.DEFAULT));
-        HealthCheck check = node.config().healthCheck(keys, base.check());
+        HealthCheck check = ConfigCodec.checked(() -> ConfigParts.healthCheck(keys, base.check()));
         if (check.type() == Type.COMMAND) {
             throw HttpError.invalid("type", "a command runs only for a configured target: POST to its own check");
         }

@@ -1,9 +1,11 @@
 package io.weir.admin.routes;
 
+import io.weir.admin.ConfigCodec;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.views.Views;
 import io.weir.admin.views.Views.ProxyView;
+import io.weir.config.ConfigParts;
 import io.weir.config.setup.BackendDraft;
 import io.weir.config.setup.TunnelPath;
 import io.weir.model.Group;
@@ -17,14 +19,14 @@ import java.util.List;
 import java.util.Optional;
 
 /** Routes that list, add, change and remove proxies. */
-record ProxyRoutes(ManagedNode node, Views views) {
+record ProxyRoutes(ManagedNode node) {
 
     List<Route> routes() {
         return List.of(
                 Route.get("proxies", "List the proxies in configuration order")
                         .returnsList(
                                 ProxyView.class,
-                                _ -> MappedList.of(node.operations().proxies().list(), views::of)),
+                                _ -> MappedList.of(node.operations().proxies().list(), Views::of)),
                 Route.post("proxies", "Add a proxy")
                         .takes(Shape.config("Proxy"))
                         .creates(Shape.of(ProxyView.class))
@@ -65,11 +67,11 @@ record ProxyRoutes(ManagedNode node, Views views) {
     }
 
     private ProxyView find(String name) {
-        return views.of(node.proxy(name));
+        return Views.of(node.proxy(name));
     }
 
     private RouteResponse add(Request request) {
-        Proxy proxy = node.config().proxy(request.body(), node.settings());
+        Proxy proxy = ConfigParts.proxy(request.body(), node.settings());
         requireHeap(node, HeapNeed.of(proxy, node.settings()));
         node.operations().proxies().add(proxy);
         return RouteResponse.created(find(proxy.name()), Route.API + "proxies/" + proxy.name());
@@ -84,8 +86,8 @@ record ProxyRoutes(ManagedNode node, Views views) {
     private ProxyView setWeight(Request request) {
         String name = request.path("name");
         node.proxy(name);
-        Optional<Source> source = request.query("source").map(node.config()::source);
-        Optional<String> hostname = request.query("sni-hostname").map(node.config()::sniHostname);
+        Optional<Source> source = request.query("source").map(ConfigCodec::source);
+        Optional<String> hostname = request.query("sni-hostname").map(ConfigCodec::sniHostname);
         if (source.isPresent() && hostname.isPresent()) {
             throw HttpError.invalid("?source", "write either source or sni-hostname");
         }
@@ -110,7 +112,7 @@ record ProxyRoutes(ManagedNode node, Views views) {
      * @throws HttpError if they are invalid, or the heap has no room for them
      */
     static Group group(ManagedNode node, Request request, Proxy owner, int replaced) {
-        Group group = node.config().group(request.body(), node.settings(), owner);
+        Group group = ConfigParts.group(request.body(), node.settings(), owner);
         if (group.targets().size() > replaced) {
             requireHeap(node, HeapNeed.of(group, node.settings()));
         }

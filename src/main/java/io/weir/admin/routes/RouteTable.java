@@ -1,8 +1,8 @@
 package io.weir.admin.routes;
 
+import io.weir.admin.ConfigCodec;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.routes.Route.Method;
-import io.weir.admin.views.Views;
 import io.weir.cluster.revision.Author;
 import java.util.Comparator;
 import java.util.List;
@@ -25,15 +25,14 @@ public record RouteTable(List<Route> routes) {
     }
 
     public static RouteTable of(ManagedNode node, EventStreams events) {
-        Views views = new Views(node.config());
         return new RouteTable(Stream.of(
                         new StatusRoutes(node, events).routes(),
                         new ConfigRoutes(node).routes(),
                         new RevisionRoutes(node).routes(),
                         new OneTargetRoutes(node).routes(),
-                        new ProxyRoutes(node, views).routes(),
-                        new SourceRoutes(node, views).routes(),
-                        new SniRouteRoutes(node, views).routes(),
+                        new ProxyRoutes(node).routes(),
+                        new SourceRoutes(node).routes(),
+                        new SniRouteRoutes(node).routes(),
                         new InterfaceRoutes(node).routes(),
                         new TargetRoutes(node).routes(),
                         new ProbeRoutes(node).routes(),
@@ -48,7 +47,7 @@ public record RouteTable(List<Route> routes) {
                         new StandbyRoutes(node).routes(),
                         events.routes())
                 .flatMap(List::stream)
-                .map(route -> route.access() == Route.Access.WRITE ? authored(route, node) : route)
+                .map(route -> route.access() == Route.Access.WRITE ? authored(route) : route)
                 .toList());
     }
 
@@ -56,10 +55,10 @@ public record RouteTable(List<Route> routes) {
      * Wraps a route that makes changes. It records the author for a possible revision, and converts configuration
      * errors to HTTP errors.
      */
-    private static Route authored(Route route, ManagedNode node) {
+    private static Route authored(Route route) {
         return route.by(request -> Author.as(
                 request.author(),
-                () -> node.config().checked(() -> route.handler().answer(request))));
+                () -> ConfigCodec.checked(() -> route.handler().answer(request))));
     }
 
     /** Finds the route of a request. HEAD finds the GET route. */

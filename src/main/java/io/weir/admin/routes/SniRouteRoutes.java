@@ -1,9 +1,11 @@
 package io.weir.admin.routes;
 
+import io.weir.admin.ConfigCodec;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.views.Views;
 import io.weir.admin.views.Views.SniRouteView;
+import io.weir.config.ConfigParts;
 import io.weir.model.Group;
 import io.weir.model.HeapNeed;
 import io.weir.model.MappedList;
@@ -12,7 +14,7 @@ import io.weir.model.SniRoute;
 import java.util.List;
 
 /** The SNI routes of a proxy. */
-record SniRouteRoutes(ManagedNode node, Views views) {
+record SniRouteRoutes(ManagedNode node) {
 
     private static final String ALL = "proxies/{name}/sni-routes";
     private static final String ONE = ALL + "/{hostname}";
@@ -36,7 +38,7 @@ record SniRouteRoutes(ManagedNode node, Views views) {
     }
 
     private List<SniRouteView> list(Request request) {
-        return MappedList.of(node.proxy(request.path("name")).sniRoutes(), views::of);
+        return MappedList.of(node.proxy(request.path("name")).sniRoutes(), Views::of);
     }
 
     private RouteResponse add(Request request) {
@@ -83,19 +85,19 @@ record SniRouteRoutes(ManagedNode node, Views views) {
     /** Parses the route in the request body. */
     private SniRoute sent(Request request) {
         Proxy owner = proxy(request);
-        return node.config().sniRoute(request.body(), node.settings(), owner);
+        return ConfigParts.sniRoute(request.body(), node.settings(), owner);
     }
 
     /** The route that the path names. */
     private SniRouteView addressed(Request request) {
-        return find(proxy(request).name(), node.config().sniHostname(request.path("hostname")));
+        return find(proxy(request).name(), ConfigCodec.sniHostname(request.path("hostname")));
     }
 
     private SniRouteView find(String proxy, String hostname) {
         return node.proxy(proxy).sniRoutes().stream()
                 .filter(status -> status.route().hostname().equals(hostname))
                 .findFirst()
-                .map(views::of)
+                .map(Views::of)
                 .orElseThrow(() ->
                         new HttpError(404, "unknown-route", "proxy '" + proxy + "' has no SNI route for " + hostname));
     }

@@ -1,9 +1,11 @@
 package io.weir.admin.routes;
 
+import io.weir.admin.ConfigCodec;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.views.Views;
 import io.weir.admin.views.Views.SourceRouteView;
+import io.weir.config.ConfigParts;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.HeapNeed;
 import io.weir.model.MappedList;
@@ -15,7 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /** The source routes of a proxy. */
-record SourceRoutes(ManagedNode node, Views views) {
+record SourceRoutes(ManagedNode node) {
 
     List<Route> routes() {
         return List.of(
@@ -33,7 +35,7 @@ record SourceRoutes(ManagedNode node, Views views) {
     }
 
     private List<SourceRouteView> routes(String proxy) {
-        return MappedList.of(node.proxy(proxy).routes(), views::of);
+        return MappedList.of(node.proxy(proxy).routes(), Views::of);
     }
 
     private SourceRouteView find(String proxy, Source source) {
@@ -41,7 +43,7 @@ record SourceRoutes(ManagedNode node, Views views) {
         return status.routes().stream()
                 .filter(route -> route.route().source().equals(source))
                 .findFirst()
-                .map(views::of)
+                .map(Views::of)
                 .orElseThrow(() ->
                         new HttpError(404, "unknown-route", "proxy '" + proxy + "' has no route for " + source.text()));
     }
@@ -49,7 +51,7 @@ record SourceRoutes(ManagedNode node, Views views) {
     private RouteResponse add(Request request) {
         String proxy = request.path("name");
         Proxy owner = node.proxy(proxy).proxy();
-        SourceRoute route = node.config().sourceRoute(request.body(), node.settings(), owner);
+        SourceRoute route = ConfigParts.sourceRoute(request.body(), node.settings(), owner);
         ProxyRoutes.requireHeap(node, HeapNeed.of(route.group(), node.settings()));
         node.operations().routes(proxy).add(route);
         String path = Route.API + "proxies/" + proxy + "/routes/"
@@ -65,14 +67,14 @@ record SourceRoutes(ManagedNode node, Views views) {
     private RouteResponse remove(Request request) {
         String proxy = request.path("name");
         node.proxy(proxy);
-        Source source = node.config().source(request.path("source"));
+        Source source = ConfigCodec.source(request.path("source"));
         node.operations().routes(proxy).remove(source);
         return RouteResponse.done("the route for " + source.text() + " is removed; established connections continue");
     }
 
     private SourceRouteView replaceTargets(Request request) {
         String proxy = request.path("name");
-        Source source = node.config().source(request.path("source"));
+        Source source = ConfigCodec.source(request.path("source"));
         int replaced = find(proxy, source).targets().size();
         Proxy owner = node.proxy(proxy).proxy();
         node.operations().routes(proxy).replaceTargets(source, ProxyRoutes.group(node, request, owner, replaced));

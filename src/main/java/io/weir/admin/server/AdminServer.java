@@ -1,5 +1,6 @@
 package io.weir.admin.server;
 
+import io.weir.config.ConfigSchemas;
 import io.javalin.Javalin;
 import io.javalin.config.JavalinConfig;
 import io.javalin.http.Context;
@@ -116,7 +117,7 @@ public final class AdminServer implements AutoCloseable {
         RouteTable table = RouteTable.of(node, events);
         Route self = Route.get("openapi.json", "This document").answers(new Shape.Anything());
         List<Route> all = new ArrayList<>(table.routes());
-        all.add(self.by(_ -> RouteResponse.ok(OpenApi.of(all, node.config().schemas(), node.version()))));
+        all.add(self.by(_ -> RouteResponse.ok(OpenApi.of(all, ConfigSchemas.all(), node.version()))));
         return new RouteTable(all);
     }
 

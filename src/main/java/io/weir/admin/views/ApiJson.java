@@ -146,7 +146,7 @@ public final class ApiJson {
         };
     }
 
-    /** Embeds a {@link io.weir.admin.ConfigCodec} tree in a view, and serializes it without copying. */
+    /** Embeds a {@link io.weir.config.ConfigTree} tree in a view, and serializes it without copying. */
     public record Tree(Object root) implements JsonSerializable {
 
         @Override
@@ -188,7 +188,7 @@ public final class ApiJson {
         }
     }
 
-    /** A tree of {@link io.weir.admin.ConfigCodec} as JSON. */
+    /** A tree of {@link io.weir.config.ConfigTree} as JSON. */
     public static JsonNode node(Object tree) {
         return MAPPER.valueToTree(new Tree(tree));
     }

@@ -1,6 +1,6 @@
 package io.weir.admin.views;
 
-import io.weir.admin.ConfigCodec;
+import io.weir.config.ConfigTree;
 import io.weir.engine.Snapshot.HookStatus;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.Snapshot.Purpose;
@@ -13,7 +13,9 @@ import java.util.List;
 import java.util.Optional;
 
 /** Proxies, routes, targets and interfaces as JSON. */
-public record Views(ConfigCodec codec) {
+public final class Views {
+
+    private Views() {}
 
     /**
      * @param targetId the address or host name and the port, as configured
@@ -59,24 +61,24 @@ public record Views(ConfigCodec codec) {
      */
     public record InterfaceView(String name, Optional<XdpMode> mode, String why, List<Purpose> purposes) {}
 
-    public ProxyView of(ProxyStatus status) {
+    public static ProxyView of(ProxyStatus status) {
         return new ProxyView(
                 status.proxy().name(),
-                new ApiJson.Tree(codec.tree(status.proxy())),
+                new ApiJson.Tree(ConfigTree.of(status.proxy())),
                 targets(status.targets()),
-                MappedList.of(status.routes(), this::of),
-                MappedList.of(status.sniRoutes(), this::of));
+                MappedList.of(status.routes(), Views::of),
+                MappedList.of(status.sniRoutes(), Views::of));
     }
 
-    public SniRouteView of(SniRouteStatus status) {
+    public static SniRouteView of(SniRouteStatus status) {
         return new SniRouteView(
-                status.route().hostname(), new ApiJson.Tree(codec.tree(status.route())), targets(status.targets()));
+                status.route().hostname(), new ApiJson.Tree(ConfigTree.of(status.route())), targets(status.targets()));
     }
 
-    public SourceRouteView of(RouteStatus status) {
+    public static SourceRouteView of(RouteStatus status) {
         return new SourceRouteView(
                 status.route().source().text(),
-                new ApiJson.Tree(codec.tree(status.route())),
+                new ApiJson.Tree(ConfigTree.of(status.route())),
                 status.prefixes().stream().map(Object::toString).toList(),
                 targets(status.targets()));
     }

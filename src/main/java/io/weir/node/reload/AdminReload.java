@@ -1,5 +1,7 @@
 package io.weir.node.reload;
 
+import io.weir.admin.ConfigCodec;
+import io.weir.admin.HiddenSecrets;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.config.ConfigException;
@@ -49,7 +51,7 @@ public record AdminReload(Reload reload, ConfigSource source) implements Managed
             List<Change> changes = dry ? reload.preview(reading.get()) : run.apply(reading);
             return new ManagedNode.Outcome(Reload.summary(changes), changes);
         } catch (ConfigException refused) {
-            throw FileCodec.refusal(refused);
+            throw ConfigCodec.refusal(refused);
         } catch (DataplaneException refused) {
             throw new HttpError(
                     503,

@@ -1,5 +1,6 @@
 package io.weir.node.reload;
 
+import io.weir.admin.HiddenSecrets;
 import io.weir.config.Changes;
 import io.weir.config.ConfigFile;
 import io.weir.config.ConfigParts;

@@ -3,6 +3,7 @@ package io.weir.admin.openapi;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.admin.ConfigCodec;
 import io.weir.admin.Rig;
 import io.weir.admin.routes.Route;
 import io.weir.admin.routes.RouteTable;
@@ -10,7 +11,6 @@ import io.weir.admin.routes.Shape;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.Desired;
-import io.weir.node.reload.FileCodec;
 import io.weir.testing.Seed;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -151,7 +151,7 @@ class FuzzTest {
                 snapshot.proxies().stream().map(ProxyStatus::proxy).toList(),
                 snapshot.settings().orElseThrow());
         return List.of(
-                new FileCodec().tree(desired),
+                ConfigCodec.tree(desired),
                 snapshot.hooks(),
                 snapshot.conditions().forced(),
                 snapshot.conditions().drains().keySet(),

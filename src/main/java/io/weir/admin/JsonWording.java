@@ -1,4 +1,4 @@
-package io.weir.node.reload;
+package io.weir.admin;
 
 import java.util.ArrayList;
 import java.util.List;

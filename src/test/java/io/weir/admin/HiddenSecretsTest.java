@@ -1,4 +1,4 @@
-package io.weir.node.reload;
+package io.weir.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,6 +10,7 @@ import io.weir.config.ConfigParts;
 import io.weir.config.schema.Keyword;
 import io.weir.model.Change;
 import io.weir.model.Desired;
+import io.weir.node.reload.RunningConfig;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -32,7 +33,7 @@ class HiddenSecretsTest {
 
     @Test
     void secrets_are_hidden_and_survive_a_round_trip() {
-        Map<String, Object> shown = new FileCodec().tree(RUNNING);
+        Map<String, Object> shown = ConfigCodec.tree(RUNNING);
         assertThat(shown.toString()).contains("admin-api").doesNotContain("s3cret");
         Map<String, Object> json = asInJson(shown);
         assertThat(sent(json)).isEqualTo(RUNNING);
@@ -101,7 +102,7 @@ class HiddenSecretsTest {
     @Test
     void hidden_arguments_do_not_count_as_a_change() {
         Desired one = withCommands("\"db\" [\"/bin/check\" \"s3cret\"]");
-        RunningConfig shown = RunningConfig.fromAdminApi(asInJson(new FileCodec().readOnlyTree(one)));
+        RunningConfig shown = RunningConfig.fromAdminApi(asInJson(ConfigCodec.readOnlyTree(one)));
 
         assertThat(shown.changesTo(one)).isEmpty();
         assertThat(shown.changesTo(withCommands("\"db\" [\"/bin/other\" \"s3cret\"]")))

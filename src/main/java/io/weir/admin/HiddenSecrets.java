@@ -1,4 +1,4 @@
-package io.weir.node.reload;
+package io.weir.admin;
 
 import io.weir.config.ConfigTree;
 import io.weir.config.edn.Secrets;
@@ -11,7 +11,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /** Hides a configuration's secrets from admin API callers, and restores them in the configurations that they send. */
-final class HiddenSecrets {
+public final class HiddenSecrets {
 
     private static final String KEY = "api-key";
     private static final String KEY_FILE = "api-key-file";
@@ -33,13 +33,17 @@ final class HiddenSecrets {
      * Fills in missing secrets from the running configuration, so that a caller can send back a configuration that it
      * received. To remove a secret, the caller sends null.
      */
-    static Object keep(Object tree, Desired running) {
+    public static Object keep(Object tree, Desired running) {
         Map<String, Object> known = ConfigTree.of(running);
         return complete(tree, path -> find(known, List.of(path.split("\\."))));
     }
 
-    /** @param secret returns the secret for a path, if there is one */
-    static Object complete(Object tree, Function<String, Optional<Object>> secret) {
+    /**
+     * Fills in the secrets that the tree lacks.
+     *
+     * @param secret returns the secret for a path, if there is one
+     */
+    public static Object complete(Object tree, Function<String, Optional<Object>> secret) {
         Object whole = tree;
         for (String path : Secrets.PATHS) {
             Optional<Object> value = secret.apply(path);

@@ -1,4 +1,4 @@
-package io.weir.node.reload;
+package io.weir.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
