@@ -3,6 +3,7 @@ package io.weir;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.function.UnaryOperator;
 import io.weir.admin.HttpError;
 import io.weir.admin.metrics.Metrics.Format;
 import io.weir.admin.metrics.ReloadCounts;
@@ -129,7 +130,7 @@ class RefusedReloadTest extends ReloadFixture {
 
     @Test
     void a_refused_request_is_counted_but_only_a_refused_file_raises_reload_failed() {
-        AdminReload admin = new AdminReload(reload, new ConfigSource(file, false));
+        AdminReload admin = new AdminReload(reload, new ConfigSource(file, false, UnaryOperator.identity()));
 
         assertThatThrownBy(() -> admin.sent(Map.of("proxies", 5), false)).isInstanceOf(HttpError.class);
         assertThat(count(ReloadCounts.Result.REFUSED)).isEqualTo("1");

@@ -1,5 +1,6 @@
 package io.weir;
 
+import java.util.function.UnaryOperator;
 import io.weir.admin.metrics.CheckLatencies;
 import io.weir.admin.metrics.Metrics;
 import io.weir.admin.metrics.Metrics.Format;
@@ -140,7 +141,7 @@ abstract class ReloadFixture {
     }
 
     List<Change> reload() {
-        return reload.run("test", new ConfigSource(file, false)::read);
+        return reload.run("test", new ConfigSource(file, false, UnaryOperator.identity())::read);
     }
 
     List<String> lines() {

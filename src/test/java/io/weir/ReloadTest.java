@@ -3,6 +3,7 @@ package io.weir;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.function.UnaryOperator;
 import io.weir.admin.HttpError;
 import io.weir.admin.metrics.ReloadCounts;
 import io.weir.config.ConfigException;
@@ -133,7 +134,7 @@ class ReloadTest extends ReloadFixture {
     void the_stats_flag_overrides_the_file() {
         operations.enableStatistics(true);
 
-        assertThat(reload.run("test", new ConfigSource(file, true)::read)).isEmpty();
+        assertThat(reload.run("test", new ConfigSource(file, true, UnaryOperator.identity())::read)).isEmpty();
 
         assertThat(snapshot().settings().orElseThrow().statsEnabled()).isTrue();
     }
@@ -155,7 +156,7 @@ class ReloadTest extends ReloadFixture {
     }
 
     private AdminReload admin() {
-        return new AdminReload(reload, new ConfigSource(file, false));
+        return new AdminReload(reload, new ConfigSource(file, false, UnaryOperator.identity()));
     }
 
     /** {@link #WEB} with settings, as a caller sends it. */

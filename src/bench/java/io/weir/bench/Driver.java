@@ -83,7 +83,7 @@ final class Driver implements AutoCloseable {
 
     /** The data path's clock, in jiffies. */
     long jiffies() {
-        object.program("tell_time").run(TestRun.packet(new byte[Frame.BYTES]));
+        TestRun.packet(new byte[Frame.BYTES]).on(object.program("tell_time"));
         return plan.get("jiffies");
     }
 
@@ -120,8 +120,7 @@ final class Driver implements AutoCloseable {
         step.answer().ifPresent(answer -> plan.put("answer", answer.bytes()));
         plan.set("answer_address_at", step.answer().map(Frame::addressAt).orElse(0));
         plan.set("answer_port_at", step.answer().map(Frame::portAt).orElse(0));
-        TestRun.Result result = object.program("drive")
-                .run(TestRun.xdp(new byte[Frame.BYTES], step.interfaceIndex()).repeat(packets));
+        TestRun.Result result = TestRun.xdp(new byte[Frame.BYTES], step.interfaceIndex()).repeat(packets).on(object.program("drive"));
         if (result.action() == XDP_ABORTED || plan.get("failed") != 0) {
             throw new IllegalStateException("packets did not reach the program");
         }

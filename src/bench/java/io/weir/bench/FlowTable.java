@@ -123,7 +123,7 @@ final class FlowTable implements AutoCloseable {
         walk.set("targets", targets);
         walk.set("missed", 0);
         int runs = Math.ceilDiv(count, LOOKUPS);
-        object.program("add_flows").run(TestRun.packet(new byte[Frame.BYTES]).repeat(runs));
+        TestRun.packet(new byte[Frame.BYTES]).repeat(runs).on(object.program("add_flows"));
         requireNone("flows found no place");
     }
 
@@ -136,7 +136,7 @@ final class FlowTable implements AutoCloseable {
     /** Spreads the last-seen times of a family's flows over the last half second, as with steady traffic. */
     void age(Addresses net) {
         describe(net, WeirTables.TCP);
-        object.program("age_flows").run(TestRun.packet(new byte[Frame.BYTES]));
+        TestRun.packet(new byte[Frame.BYTES]).on(object.program("age_flows"));
     }
 
     /**
@@ -147,8 +147,7 @@ final class FlowTable implements AutoCloseable {
         walk.set("mask", flows - 1);
         walk.set("missed", 0);
         int runs = Math.max(1, lookups / LOOKUPS);
-        double nanos = object.program(really ? kind.with : kind.without)
-                .run(TestRun.packet(new byte[Frame.BYTES]).repeat(runs))
+        double nanos = TestRun.packet(new byte[Frame.BYTES]).repeat(runs).on(object.program(really ? kind.with : kind.without))
                 .nanos();
         if (walk.get("missed") > lookups / 20) {
             throw new IllegalStateException("more than one flow of twenty is not where most are");

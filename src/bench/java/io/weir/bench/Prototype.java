@@ -66,7 +66,7 @@ final class Prototype implements AutoCloseable {
 
     /** Spreads the flows' last-seen times over the last second. */
     void age() {
-        object.program("age_entries").run(TestRun.packet(new byte[Frame.BYTES]));
+        TestRun.packet(new byte[Frame.BYTES]).on(object.program("age_entries"));
     }
 
     private MemorySegment entry(boolean forward) {

@@ -38,7 +38,7 @@ final class Sweep implements AutoCloseable {
         double nanos = 0;
         int runs = 0;
         while (rounds() - start < ROUNDS) {
-            nanos += (double) object.program("sweep_slice").run(slices).nanos() * SLICES;
+            nanos += (double) slices.on(object.program("sweep_slice")).nanos() * SLICES;
             if (++runs > MOST_RUNS) {
                 throw new IllegalStateException("expiry passes no table");
             }

@@ -3,6 +3,12 @@ package io.weir.bench;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import io.weir.dataplane.abi.FlowRecords;
+import io.weir.dataplane.maps.Counters;
+import io.weir.dataplane.flows.ProxyNames;
+import io.weir.dataplane.abi.Jiffies;
+import io.weir.dataplane.flows.ShadowTables;
+import io.weir.linux.bpf.MapIds;
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
@@ -97,7 +103,7 @@ final class WeirTables implements AutoCloseable {
     private WeirTables(Sizes sizes, Wire wire, int protocol) {
         this.protocol = protocol;
         this.sizes = sizes;
-        this.objects = BpfObjects.load(ObjectFiles.shipped(), sizes);
+        this.objects = BpfObjects.load(ObjectFiles.shipped(), sizes, Map.of());
         this.wire = wire;
         writeSettings();
         writeLinks();
@@ -129,7 +135,7 @@ final class WeirTables implements AutoCloseable {
     OwnFlows ownFlows(Map<Integer, String> proxies) {
         FlowCommands own = new FlowCommands(objects);
         orders.add(own);
-        return OwnFlowTable.of(objects, own, wire.hz(), () -> proxies);
+        return new OwnFlowTable(objects::map, new Jiffies(wire.hz()), new ProxyNames(() -> proxies), new Counters(objects::map), own);
     }
 
     /** The table of replicated flows, for the single listener. */
@@ -139,7 +145,7 @@ final class WeirTables implements AutoCloseable {
 
     /** @param proxies the proxy names by number */
     ShadowTable shadows(Map<Integer, String> proxies) {
-        return ShadowTable.of(objects, wire.hz(), () -> proxies);
+        return ShadowTables.of(objects, wire.hz(), () -> proxies);
     }
 
     /** Adds established flows, last seen now. */
@@ -199,17 +205,17 @@ final class WeirTables implements AutoCloseable {
         if (!map(MapShape.PORT_INDEX).lookup(number(0), id)) {
             return 0;
         }
-        try (BpfMap index = BpfMap.ofId(id.get(JAVA_INT, 0))) {
+        try (BpfMap index = MapIds.open(id.get(JAVA_INT, 0))) {
             return KernelMemory.of(index);
         }
     }
 
     /** Writes the next hop to the clients. */
     private void writeHop(MemorySegment hop) {
-        FlowAbi.Hop.INTERFACE.set(hop, wire.clientSide());
-        put(FlowAbi.Hop.DESTINATION_MAC.offset(), hop, wire.clientMac());
-        put(FlowAbi.Hop.SOURCE_MAC.offset(), hop, wire.clientSideMac());
-        FlowAbi.Hop.MTU.set(hop, 1500);
+        FlowRecords.Hop.INTERFACE.set(hop, wire.clientSide());
+        put(FlowRecords.Hop.DESTINATION_MAC.offset(), hop, wire.clientMac());
+        put(FlowRecords.Hop.SOURCE_MAC.offset(), hop, wire.clientSideMac());
+        FlowRecords.Hop.MTU.set(hop, 1500);
     }
 
     /** The packets by reason since the tables were created, without zeros. */

@@ -310,11 +310,6 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         return counters;
     }
 
-    /** Returns at most {@code limit} confirmed flows, in no particular order. */
-    public List<Flow> flows(int limit) {
-        return KernelErrors.translate(() -> flowTable().read(_ -> true, limit));
-    }
-
     @Override
     public void walk(Predicate<TrackedFlow> visitor) {
         KernelErrors.run(() -> flowTable().walk(visitor));

@@ -84,11 +84,6 @@ public final class PinnedDataplane implements AutoCloseable {
         return new Counters(this::map);
     }
 
-    /** Returns at most {@code limit} confirmed flows that match the filter, in no particular order. */
-    public List<Flow> flows(Predicate<Flow> wanted, int limit) {
-        return KernelErrors.translate(() -> flowTable().read(wanted, limit));
-    }
-
     /**
      * Visits the confirmed flows in no particular order.
      *

@@ -166,7 +166,7 @@ class AttachmentTest extends KernelDataplaneFixture {
         inside(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
             try (KernelDataplane dataplane = open(settings);
-                    BpfObjects foreign = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000))) {
+                    BpfObjects foreign = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of())) {
                 BpfLink behind = BpfLink.tcx(foreign.program(BpfObjects.EGRESS), index, TcDirection.INGRESS);
                 dataplane.apply(new Write.Attach("front", new Image.Hook(index, XdpMode.TC)));
                 assertThat(dataplane.attachments().get("front").why()).isEqualTo("asked for by :xdp-mode");
@@ -259,7 +259,7 @@ class AttachmentTest extends KernelDataplaneFixture {
     void foreign_xdp_program_is_reported_and_stays_attached() throws Exception {
         inside(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
-            try (BpfObjects foreign = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000));
+            try (BpfObjects foreign = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of());
                     BpfLink link = BpfLink.xdp(foreign.program(BpfObjects.XDP), index, Xdp.Mode.NATIVE);
                     KernelDataplane dataplane = open(settings)) {
                 int program = link.info().programId();

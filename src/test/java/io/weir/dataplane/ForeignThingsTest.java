@@ -2,6 +2,7 @@ package io.weir.dataplane;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Map;
 import io.weir.dataplane.abi.AbiCheck;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ObjectFiles;
@@ -111,7 +112,7 @@ class ForeignThingsTest {
     private void addForeignFilter() throws Exception {
         inside(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
-            try (BpfObjects foreign = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000))) {
+            try (BpfObjects foreign = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of())) {
                 new TcFilter(index, TcDirection.EGRESS, 7, 1).attach(foreign.program(BpfObjects.EGRESS));
             }
             return index;

@@ -208,7 +208,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
             addFlows(40000, 40001);
             Settings larger = settings.withMaxConnections(50_000);
             try (KernelDataplane dataplane = open(larger)) {
-                assertThat(dataplane.flows(100))
+                assertThat(ConfirmedFlows.of(dataplane))
                         .extracting(Flow::client)
                         .map(Flow.Peer::toString)
                         .containsExactlyInAnyOrder("192.0.2.1:40000", "192.0.2.1:40001");
@@ -241,7 +241,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
             Files.move(pins.resolve(AbiCheck.hash()), other);
             try (KernelDataplane dataplane = open(settings)) {
                 assertThat(generation()).as("next hops are looked up anew").isGreaterThan(before);
-                assertThat(dataplane.flows(100)).hasSize(1);
+                assertThat(ConfirmedFlows.of(dataplane)).hasSize(1);
                 assertThat(dataplane.read().targets()).hasSize(2);
                 assertThat(dataplane.read().services()).hasSize(2);
                 assertThat(dataplane.counters().expiry().flows()).isEqualTo(1);

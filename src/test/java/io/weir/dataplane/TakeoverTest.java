@@ -3,6 +3,7 @@ package io.weir.dataplane;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.weir.linux.bpf.MapIds;
 import io.weir.dataplane.abi.AbiCheck;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
@@ -131,7 +132,7 @@ class TakeoverTest {
                 }
                 TrafficLab.await(() -> dataplane.counters().expiry().flows() == 0);
                 assertThat(dataplane.counters().active(1)).isZero();
-                assertThat(dataplane.flows(10)).isEmpty();
+                assertThat(ConfirmedFlows.of(dataplane)).isEmpty();
             }
         }
     }
@@ -273,7 +274,7 @@ class TakeoverTest {
                     if (i < 2) {
                         try (TrafficLab.Conversation ended = lab.new Conversation(server, TrafficLab.VIP)) {
                             ended.exchange(1);
-                            dataplane.end(dataplane.flows(10));
+                            dataplane.end(ConfirmedFlows.of(dataplane));
                         }
                     } else {
                         conversations.add(lab.new Conversation(server, TrafficLab.VIP));
@@ -374,7 +375,7 @@ class TakeoverTest {
         String when = "killed after " + killedAfter;
         try (KernelDataplane dataplane = lab.inside("lb", () -> TrafficLab.reopen(settings))) {
             exchange();
-            assertThat(dataplane.flows(100))
+            assertThat(ConfirmedFlows.of(dataplane))
                     .as(when)
                     .extracting(Flow::client)
                     .extracting(Flow.Peer::port)
@@ -415,7 +416,7 @@ class TakeoverTest {
                 try (BpfLink link = BpfLink.open(pin);
                         BpfProgram program = BpfProgram.ofId(link.info().programId())) {
                     programs.add(link.info().programId());
-                    for (int map : program.mapIds()) {
+                    for (int map : MapIds.usedBy(program)) {
                         maps.add(map);
                     }
                 }
@@ -432,7 +433,7 @@ class TakeoverTest {
         maps.removeAll(usedMaps);
         programs.removeAll(usedPrograms);
         TrafficLab.await(() -> {
-            maps.removeIf(id -> isGone(() -> BpfMap.ofId(id)));
+            maps.removeIf(id -> isGone(() -> MapIds.open(id)));
             programs.removeIf(id -> isGone(() -> BpfProgram.ofId(id)));
             return maps.isEmpty() && programs.isEmpty();
         });

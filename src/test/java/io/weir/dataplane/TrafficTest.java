@@ -73,8 +73,8 @@ class TrafficTest {
                 ServerSocket server = lab.listen(target)) {
             try (TrafficLab.Conversation conversation = lab.new Conversation(server, vip)) {
                 conversation.exchange(42);
-                Flow flow = dataplane.flows(10).getFirst();
-                assertThat(dataplane.flows(10)).hasSize(1);
+                Flow flow = ConfirmedFlows.of(dataplane).getFirst();
+                assertThat(ConfirmedFlows.of(dataplane)).hasSize(1);
                 assertThat(flow.client().port()).isEqualTo(conversation.clientPort());
                 assertThat(flow.vip()).isEqualTo(new Flow.Peer(IpAddress.parse(vip), 80));
                 assertThat(flow.target()).isEqualTo(new Flow.Peer(IpAddress.parse(target), 8080));
@@ -92,7 +92,7 @@ class TrafficTest {
                 assertThat(dataplane.counters().tables().get("flows")).isEqualTo(new DataPathCounts.Table(2, 2000));
             }
             TrafficLab.await(
-                    () -> dataplane.flowsOn(1) == 0 && dataplane.flows(10).isEmpty());
+                    () -> dataplane.flowsOn(1) == 0 && ConfirmedFlows.of(dataplane).isEmpty());
             Subscription<FlowEvent> events = stream.subscribe(10);
             stream.start(); // the events waited in the ring buffer
             Opened opened = (Opened) events.next(DEADLINE).orElseThrow();
@@ -143,7 +143,7 @@ class TrafficTest {
             ended.exchange(1);
             kept.exchange(2);
             Connections connections = new TrackedConnections(dataplane, names(target));
-            List<Flow> both = dataplane.flows(10);
+            List<Flow> both = ConfirmedFlows.of(dataplane);
             assertThat(both).hasSize(2);
             dataplane.end(both.stream()
                     .filter(flow -> flow.client().port() == ended.clientPort())
@@ -186,7 +186,7 @@ class TrafficTest {
                 try (KernelDataplane second =
                         lab.inside("lb", () -> TrafficLab.reopen(settings.withMaxConnections(3000)))) {
                     conversation.exchange(3);
-                    assertThat(second.flows(10)).hasSize(1);
+                    assertThat(ConfirmedFlows.of(second)).hasSize(1);
                     assertThat(second.flowsOn(1)).isEqualTo(1);
                 }
                 try (KernelDataplane third =
@@ -194,7 +194,7 @@ class TrafficTest {
                     conversation.exchange(4);
                     conversation.hangUp();
                     // Expiry finds the copied flows and counts each of them once.
-                    TrafficLab.await(() -> third.flows(10).isEmpty() && third.flowsOn(1) == 0);
+                    TrafficLab.await(() -> ConfirmedFlows.of(third).isEmpty() && third.flowsOn(1) == 0);
                     assertThat(third.counters().expiry().flows()).isZero();
                 }
             }

@@ -2,6 +2,7 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.dataplane.ConfirmedFlows;
 import io.weir.LoadBalancer;
 import io.weir.dataplane.PinnedDataplane;
 import io.weir.lab.Site.Frames;
@@ -199,7 +200,7 @@ class ChangeStormTest {
             try (PinnedDataplane dataplane = PinnedDataplane.open(pins).orElseThrow()) {
                 text.append("\nverdicts ").append(dataplane.counters().packetsByReason());
                 text.append("\ntables ").append(dataplane.counters().tables());
-                dataplane.flows(_ -> true, Integer.MAX_VALUE).stream()
+                ConfirmedFlows.of(dataplane).stream()
                         .filter(flow -> flow.client().port() == clientPort)
                         .forEach(flow -> text.append("\n").append(flow));
             }

@@ -1,5 +1,6 @@
 package io.weir.lab;
 
+import io.weir.dataplane.ConfirmedFlows;
 import io.weir.dataplane.PinnedDataplane;
 import io.weir.lab.Site.Frames;
 import io.weir.model.Flow;
@@ -85,7 +86,7 @@ final class SniSite implements AutoCloseable {
                 IpAddress.parse(visit.socket().getLocalAddress().getHostAddress()),
                 visit.socket().getLocalPort());
         try (PinnedDataplane pinned = PinnedDataplane.open(weir.pins()).orElseThrow()) {
-            return pinned.flows(flow -> flow.client().equals(end), 1).getFirst().sniRoute();
+            return ConfirmedFlows.of(pinned).stream().filter(flow -> flow.client().equals(end)).findFirst().orElseThrow().sniRoute();
         }
     }
 

@@ -87,7 +87,7 @@ class BuildingBlocksTest {
             }) {
                 Packet packet = Packet.between(family, from, to, transport);
                 Packet swapped = packet.outOf(to.address(family), to.port() + 1).toward(from);
-                assertThat(swapEnds.run(TestRun.packet(packet.frame())).packet())
+                assertThat(TestRun.packet(packet.frame()).on(swapEnds).packet())
                         .isEqualTo(swapped.frame());
             }
         }
@@ -105,6 +105,6 @@ class BuildingBlocksTest {
         byte[] frame = new byte[64];
         frame[0] = (byte) client;
         frame[1] = (byte) event;
-        return changeLate.run(TestRun.packet(frame)).action();
+        return TestRun.packet(frame).on(changeLate).action();
     }
 }

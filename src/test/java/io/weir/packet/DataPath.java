@@ -3,6 +3,7 @@ package io.weir.packet;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import io.weir.dataplane.flows.ShadowTables;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.Reason;
@@ -68,7 +69,7 @@ public final class DataPath implements AutoCloseable {
         this.objects = SpareObjects.take(connections);
         this.installation = new Installation(objects, surroundings, connections);
         this.tables = new DataPathTables(objects);
-        this.shadows = ShadowTable.of(
+        this.shadows = ShadowTables.of(
                 objects,
                 Setup.HZ,
                 () -> Map.of(Setup.PROXY, Setup.PROXY_NAME, Setup.OTHER_PROXY, Setup.OTHER_PROXY_NAME));
@@ -259,8 +260,7 @@ public final class DataPath implements AutoCloseable {
             case INGRESS -> BpfObjects.INGRESS;
             case EGRESS -> BpfObjects.EGRESS;
         };
-        return objects.program(program)
-                .run(new TestRun(frame, run.context(), Math.max(run.room(), LONGEST_MADE), 1, run.flags()));
+        return new TestRun(frame, run.context(), Math.max(run.room(), LONGEST_MADE), 1, run.flags()).on(objects.program(program));
     }
 
     public Counters counters() {
@@ -378,7 +378,7 @@ public final class DataPath implements AutoCloseable {
 
     private boolean knowsChecksumComplete() {
         try {
-            objects.program(BpfObjects.INGRESS).run(TestRun.packet(new byte[64]).withFlags(CHECKSUM_COMPLETE));
+            TestRun.packet(new byte[64]).withFlags(CHECKSUM_COMPLETE).on(objects.program(BpfObjects.INGRESS));
             return true;
         } catch (KernelException unknown) {
             return false;

@@ -3,6 +3,7 @@ package io.weir.packet;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import io.weir.dataplane.abi.FlowRecords;
 import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.FlowAbi;
@@ -84,7 +85,7 @@ public final class DataPathTables implements AutoCloseable {
 
     /** The kernel's jiffies with all 64 bits. */
     long jiffies() {
-        return MemorySegment.ofArray(clock.run(TestRun.packet(new byte[64])).packet())
+        return MemorySegment.ofArray(TestRun.packet(new byte[64]).on(clock).packet())
                 .get(JAVA_LONG.withByteAlignment(1), 0);
     }
 
@@ -173,7 +174,7 @@ public final class DataPathTables implements AutoCloseable {
         return new Tables.Shadow(
                 record.target(),
                 record.number(FlowAbi.Flow.PORT),
-                FlowAbi.Flow.proxy(record.flow()),
+                FlowRecords.proxy(record.flow()),
                 seconds(now - FlowAbi.Flow.CREATED.get(record.flow())));
     }
 
@@ -247,7 +248,7 @@ public final class DataPathTables implements AutoCloseable {
             ways(index, bucket, record -> age(record, jiffies));
             map(MapShape.FLOWS).update(number(index), bucket);
         }));
-        rewrite(map(MapShape.FRAGMENTS), fragment -> earlier(FlowAbi.Fragment.SEEN, fragment, jiffies));
+        rewrite(map(MapShape.FRAGMENTS), fragment -> earlier(FlowRecords.Fragment.SEEN, fragment, jiffies));
         rewrite(
                 map(MapShape.PERSISTENCE),
                 stored -> List.of(PoolAbi.Persistence.SINCE, PoolAbi.Persistence.EXPIRES)
@@ -341,7 +342,7 @@ public final class DataPathTables implements AutoCloseable {
             FlowCommandAbi.FlowOrder.FAMILY.set(order, Addresses.number(key.family()));
             fill.accept(order);
             FlowCommandAbi.FlowOrder.WORK.set(orders.value(1), FlowCommandAbi.ORDER_NOTHING);
-            objects.program(BpfObjects.ORDER).run(TestRun.packet(new byte[64]));
+            TestRun.packet(new byte[64]).on(objects.program(BpfObjects.ORDER));
             return FlowCommandAbi.FlowOrder.RESULT.getInt(order);
         }
     }
@@ -412,7 +413,7 @@ public final class DataPathTables implements AutoCloseable {
         Tables.HalfOpen value = new Tables.HalfOpen(
                 Tables.State.values()[state],
                 record.number(FlowAbi.Flow.TARGET),
-                FlowAbi.Flow.proxy(record.flow()),
+                FlowRecords.proxy(record.flow()),
                 tcp ? record.number(FlowAbi.Flow.ACKNOWLEDGMENT) : 0,
                 seconds(idle));
         if (into.put(record.asked(), value) != null) {
@@ -437,7 +438,7 @@ public final class DataPathTables implements AutoCloseable {
                 reply,
                 Tables.State.values()[record.number(FlowAbi.Flow.STATE)],
                 record.number(FlowAbi.Flow.TARGET),
-                reply ? 0 : FlowAbi.Flow.proxy(flow),
+                reply ? 0 : FlowRecords.proxy(flow),
                 reply ? flags & ~FlowAbi.FLOW_REOPENING : flags,
                 seconds(now - FlowAbi.Flow.SEEN.get(flow)),
                 seconds(now - FlowAbi.Flow.CREATED.get(flow)));
@@ -453,21 +454,21 @@ public final class DataPathTables implements AutoCloseable {
     }
 
     private static Tables.PieceKey pieceKey(MemorySegment key) {
-        Family family = FlowAbi.FragmentKey.FAMILY.get(key) == Abi.FAMILY_V4 ? Family.V4 : Family.V6;
+        Family family = FlowRecords.FragmentKey.FAMILY.get(key) == Abi.FAMILY_V4 ? Family.V4 : Family.V6;
         // The C code stores the identification in network byte order; in IPv4 it uses two of the four bytes.
-        int identification = FlowAbi.FragmentKey.IDENTIFICATION.getInt(key);
+        int identification = FlowRecords.FragmentKey.IDENTIFICATION.getInt(key);
         return new Tables.PieceKey(
-                Addresses.get(FlowAbi.FragmentKey.SOURCE, key, family),
-                Addresses.get(FlowAbi.FragmentKey.DESTINATION, key, family),
+                Addresses.get(FlowRecords.FragmentKey.SOURCE, key, family),
+                Addresses.get(FlowRecords.FragmentKey.DESTINATION, key, family),
                 family == Family.V4 ? identification >>> 16 : identification,
-                FlowAbi.FragmentKey.PROTOCOL.getInt(key));
+                FlowRecords.FragmentKey.PROTOCOL.getInt(key));
     }
 
     private static Tables.Piece piece(MemorySegment value, long now) {
         return new Tables.Piece(
-                FlowAbi.Fragment.SOURCE_PORT.getInt(value),
-                FlowAbi.Fragment.DESTINATION_PORT.getInt(value),
-                seconds(now - FlowAbi.Fragment.SEEN.get(value)));
+                FlowRecords.Fragment.SOURCE_PORT.getInt(value),
+                FlowRecords.Fragment.DESTINATION_PORT.getInt(value),
+                seconds(now - FlowRecords.Fragment.SEEN.get(value)));
     }
 
     private void rewrite(BpfMap map, Consumer<MemorySegment> change) {

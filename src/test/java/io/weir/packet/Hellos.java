@@ -174,7 +174,7 @@ final class Hellos {
     void tick() {
         byte[] frame = Packet.between(Family.V4, OTHER_CLIENT, VIP, new Tcp(1, 1, ACK, 0, 0, new byte[0], new byte[0]))
                 .frame();
-        objects.program(BpfObjects.TICK).run(new TestRun(frame, new byte[0], DataPath.LONGEST_MADE, 1, 0));
+        new TestRun(frame, new byte[0], DataPath.LONGEST_MADE, 1, 0).on(objects.program(BpfObjects.TICK));
     }
 
     /** Removes all connections, as if they were evicted, and the TCP options learned from targets. */

@@ -55,7 +55,7 @@ class LimitRaceTest extends SurroundedTest {
             TestRun once = TestRun.skb(frame, index, index);
             // Repeated in the kernel, so that the clock ticks while the program runs.
             TestRun often = new TestRun(frame, once.context(), once.room(), REPEATS, once.flags());
-            while (Arrays.equals(program.run(often).packet(), frame)) {
+            while (Arrays.equals(often.on(program).packet(), frame)) {
                 if (System.nanoTime() - deadline > 0) {
                     throw new AssertionError("the SYN of port " + port + " is never let through");
                 }

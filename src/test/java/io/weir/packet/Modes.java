@@ -3,6 +3,7 @@ package io.weir.packet;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
+import io.weir.linux.bpf.MapIds;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.ServiceAbi;
@@ -127,7 +128,7 @@ public record Modes(int flags, List<Role> sources, int ports, int share, int sha
     static void forgetPorts(BpfObjects objects) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment id = objects.map(MapShape.PORT_INDEX).element(arena);
-            try (BpfMap index = BpfMap.ofId(id.get(JAVA_INT, 0))) {
+            try (BpfMap index = MapIds.open(id.get(JAVA_INT, 0))) {
                 for (int set = 0; set < SETS; set++) {
                     index.update(Installation.number(set, arena), arena.allocate(PortIndex.SET_BYTES, 8));
                 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.packet;
 
+import java.util.Map;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.Sizes;
@@ -25,7 +26,7 @@ final class SpareObjects {
     static synchronized BpfObjects take(int connections) {
         BpfObjects taken = spare;
         if (taken == null || spareConnections != connections) {
-            return BpfObjects.load(ObjectFiles.shipped(), new Sizes(connections, false, connections));
+            return BpfObjects.load(ObjectFiles.shipped(), new Sizes(connections, false, connections), Map.of());
         }
         spare = null;
         return taken;

@@ -76,7 +76,7 @@ final class Tap implements AutoCloseable {
      */
     synchronized List<byte[]> take() {
         List<byte[]> taken = new ArrayList<>();
-        mark.run(marker);
+        marker.on(mark);
         long since = System.nanoTime();
         while (!taken.removeIf(frame -> Arrays.equals(frame, marker.packet()))) {
             if (frames.consume(record -> taken.add(frame(record)), Integer.MAX_VALUE) == 0

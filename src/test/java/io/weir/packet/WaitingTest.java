@@ -167,10 +167,9 @@ class WaitingTest extends SurroundedTest {
     }
 
     private static TestRun.Result poll(Story story, TestRun.Result before) {
-        return story.path()
+        return TestRun.packet(before.packet()).withContext(before.context()).on(story.path()
                 .objects()
-                .program(BpfObjects.WAIT)
-                .run(TestRun.packet(before.packet()).withContext(before.context()));
+                .program(BpfObjects.WAIT));
     }
 
     private static int waiting(Story story) {

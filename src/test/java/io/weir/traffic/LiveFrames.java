@@ -8,9 +8,9 @@ record LiveFrames(BpfProgram program, int frameBytes) implements FrameSource {
 
     @Override
     public void send(int frames) {
-        program.run(TestRun.packet(new byte[frameBytes])
+        TestRun.packet(new byte[frameBytes])
                 .withFlags(TestRun.LIVE_FRAMES)
-                .repeat(frames));
+                .repeat(frames).on(program);
     }
 
     @Override

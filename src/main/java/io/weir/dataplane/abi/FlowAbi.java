@@ -32,17 +32,6 @@ public final class FlowAbi {
 
     private FlowAbi() {}
 
-    /** The next hop of a flow's packets. */
-    public static final class Hop {
-        public static final Layout LAYOUT = Layout.of("hop");
-        public static final Field INTERFACE = LAYOUT.field("interface");
-        public static final Field DESTINATION_MAC = LAYOUT.field("destination_mac");
-        public static final Field SOURCE_MAC = LAYOUT.field("source_mac");
-        public static final Field MTU = LAYOUT.field("mtu");
-
-        private Hop() {}
-    }
-
     /** The record of a flow. IPv6 addresses are stored in the following record slot. */
     public static final class Flow {
         public static final Layout LAYOUT = Layout.of("flow");
@@ -72,11 +61,6 @@ public final class FlowAbi {
         static final Field PROXY = LAYOUT.field("proxy");
 
         private Flow() {}
-
-        /** Reads the proxy's number, which takes three bytes. */
-        public static int proxy(MemorySegment flow) {
-            return (int) (PROXY.get(flow, 0) | PROXY.get(flow, 1) << 8 | PROXY.get(flow, 2) << 16);
-        }
     }
 
     /** The addresses of a flow with at least one IPv6 address. */
@@ -105,28 +89,6 @@ public final class FlowAbi {
         public static final Field BYTES = LAYOUT.field("bytes");
 
         private FlowTotals() {}
-    }
-
-    /** Identifies the datagram that a fragment belongs to. */
-    public static final class FragmentKey {
-        public static final Layout LAYOUT = Layout.of("fragment_key");
-        public static final Field SOURCE = LAYOUT.field("source");
-        public static final Field DESTINATION = LAYOUT.field("destination");
-        public static final Field IDENTIFICATION = LAYOUT.field("identification");
-        public static final Field PROTOCOL = LAYOUT.field("protocol");
-        public static final Field FAMILY = LAYOUT.field("family");
-
-        private FragmentKey() {}
-    }
-
-    /** The ports of a fragmented datagram. */
-    public static final class Fragment {
-        public static final Layout LAYOUT = Layout.of("fragment");
-        public static final Field SOURCE_PORT = LAYOUT.field("source_port");
-        public static final Field DESTINATION_PORT = LAYOUT.field("destination_port");
-        public static final Field SEEN = LAYOUT.field("seen");
-
-        private Fragment() {}
     }
 
     /** The ports of a health check's connection. */

@@ -76,7 +76,7 @@ public final class FlowCommands implements AutoCloseable {
         if (count < commands.entries()) {
             FlowCommandAbi.FlowOrder.WORK.set(commands.value(count), FlowCommandAbi.ORDER_NOTHING);
         }
-        program.run(BpfObjects.RUN);
+        program.run();
         MemorySegment.copy(memory, ValueLayout.JAVA_BYTE, 0, given, 0, given.length);
     }
 

@@ -55,18 +55,6 @@ public final class FlowTable {
         this.marks = marks;
     }
 
-    /** Returns at most {@code limit} flows that match the filter, in no particular order. */
-    public List<Flow> read(Predicate<Flow> wanted, int limit) {
-        List<Flow> flows = new ArrayList<>();
-        walk(tracked -> {
-            if (wanted.test(tracked.flow())) {
-                flows.add(tracked.flow());
-            }
-            return flows.size() < limit;
-        });
-        return flows;
-    }
-
     /** @param visitor returns false to stop */
     public void walk(Predicate<TrackedFlow> visitor) {
         try (Reader reader = new Reader()) {

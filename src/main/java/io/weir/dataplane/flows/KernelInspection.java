@@ -57,7 +57,7 @@ public final class KernelInspection implements Inspection, AutoCloseable {
             BpfMap questions = objects.map(MapShape.QUESTIONS);
             try (Arena arena = Arena.ofConfined()) {
                 questions.update(arena.allocateFrom(JAVA_INT, 0), encode(question, interfaceIndex, arena));
-                objects.program(BpfObjects.EXPLAIN).run(BpfObjects.RUN);
+                objects.program(BpfObjects.EXPLAIN).run();
                 return prediction(question, questions.element(arena));
             }
         });

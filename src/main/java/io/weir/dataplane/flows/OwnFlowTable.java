@@ -56,17 +56,6 @@ public final class OwnFlowTable implements OwnFlows {
         this.table = boot() ^ maps.apply(MapShape.TARGETS).info().id();
     }
 
-    /**
-     * Creates a table for programs that are loaded without a node. The caller closes the commands.
-     *
-     * @param hz the number of jiffies per second
-     */
-    public static OwnFlowTable of(
-            BpfObjects objects, FlowCommands commands, int hz, Supplier<Map<Integer, String>> proxyNames) {
-        return new OwnFlowTable(
-                objects::map, new Jiffies(hz), new ProxyNames(proxyNames), new Counters(objects::map), commands);
-    }
-
     @Override
     public Walk walk() {
         return new Slices();

@@ -69,23 +69,6 @@ public final class ShadowTable implements Shadows, AutoCloseable {
         }
     }
 
-    /**
-     * Creates a table for programs that are loaded without a node.
-     *
-     * @param hz the number of jiffies per second
-     */
-    public static ShadowTable of(BpfObjects objects, int hz, Supplier<Map<Integer, String>> proxyNames) {
-        FlowCommands commands = new FlowCommands(objects);
-        return new ShadowTable(
-                objects,
-                commands,
-                new Jiffies(hz),
-                new ProxyNames(proxyNames),
-                new SourceTable(objects::map),
-                () -> {},
-                commands::close);
-    }
-
     /** Drops all shadows. A node without a cluster would otherwise keep them forever. */
     public static void forgetAll(BpfObjects objects, FlowCommands commands, Jiffies jiffies) {
         try (ShadowTable table = new ShadowTable(

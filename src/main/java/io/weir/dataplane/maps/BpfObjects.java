@@ -11,7 +11,6 @@ import io.weir.linux.bpf.BpfObject;
 import io.weir.linux.bpf.BpfProgram;
 import io.weir.linux.bpf.Btf;
 import io.weir.linux.bpf.ObjectMap;
-import io.weir.linux.bpf.TestRun;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -67,9 +66,6 @@ public final class BpfObjects implements AutoCloseable {
             HELLO_OBJECT,
             List.of(HELLO, TICK));
 
-    /** The input for running a TC program that ignores its packet: the smallest packet that the kernel accepts. */
-    public static final TestRun RUN = TestRun.packet(new byte[64]);
-
     private final Map<String, BpfMap> maps = new ConcurrentHashMap<>();
     private final Map<String, List<Btf.MapDeclaration>> declarations = new ConcurrentHashMap<>();
     private final Map<String, Verification> programs = new HashMap<>();
@@ -84,19 +80,11 @@ public final class BpfObjects implements AutoCloseable {
     }
 
     /**
-     * Loads all objects with new maps.
-     *
-     * @throws KernelException with the verifier's log if the kernel refuses a program
-     * @throws io.weir.engine.DataplaneException if an object has a different ABI
-     */
-    public static BpfObjects load(ObjectFiles files, Sizes sizes) {
-        return load(files, sizes, Map.of());
-    }
-
-    /**
      * Loads all objects.
      *
      * @param existing maps to use instead of new ones; the caller closes them
+     * @throws KernelException with the verifier's log if the kernel refuses a program
+     * @throws io.weir.engine.DataplaneException if an object has a different ABI
      */
     public static BpfObjects load(ObjectFiles files, Sizes sizes, Map<String, BpfMap> existing) {
         BpfObjects objects = begin(files, sizes, existing);
@@ -215,8 +203,7 @@ public final class BpfObjects implements AutoCloseable {
      * @throws KernelException if the timer cannot be started
      */
     public void startExpiry() {
-        BpfProgram program = program(EXPIRE);
-        ExpiryTimer.start(() -> program.run(RUN).action(), LockSupport::parkNanos);
+        ExpiryTimer.start(program(EXPIRE)::run, LockSupport::parkNanos);
     }
 
     private static List<String> programs(String object) {

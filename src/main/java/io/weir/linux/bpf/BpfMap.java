@@ -26,7 +26,6 @@ public final class BpfMap implements AutoCloseable {
     public static final long ANY = 0;
 
     public static final long NO_EXIST = 1;
-    public static final long EXIST = 2;
 
     private static final MethodHandle LOOKUP = NativeFunction.hot("bpf_map_lookup_elem", JAVA_INT, ADDRESS, ADDRESS);
     private static final MethodHandle UPDATE =
@@ -35,7 +34,6 @@ public final class BpfMap implements AutoCloseable {
     private static final MethodHandle NEXT = NativeFunction.hot("bpf_map_get_next_key", JAVA_INT, ADDRESS, ADDRESS);
     private static final NativeFunction UPDATE_BATCH =
             NativeFunction.libbpfInt("bpf_map_update_batch", JAVA_INT, ADDRESS, ADDRESS, ADDRESS, ADDRESS);
-    private static final NativeFunction BY_ID = NativeFunction.libbpfInt("bpf_map_get_fd_by_id", JAVA_INT);
     private static final NativeFunction CREATE =
             NativeFunction.libbpfInt("bpf_map_create", JAVA_INT, ADDRESS, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS);
 
@@ -60,11 +58,6 @@ public final class BpfMap implements AutoCloseable {
     /** Opens a pinned map. */
     public static BpfMap open(Path pin) {
         return new BpfMap(Pins.open(pin));
-    }
-
-    /** Opens a map by its id in the kernel. */
-    public static BpfMap ofId(int id) {
-        return new BpfMap(BY_ID.check("opening map " + id, id));
     }
 
     /** Creates an array for a map of maps. Its size may differ from the declared inner size. */
@@ -128,7 +121,7 @@ public final class BpfMap implements AutoCloseable {
         return value;
     }
 
-    /** @param flags ANY, NO_EXIST or EXIST */
+    /** @param flags ANY or NO_EXIST */
     public void update(MemorySegment key, MemorySegment value, long flags) {
         requireValue(value);
         int result;

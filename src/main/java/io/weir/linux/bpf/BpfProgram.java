@@ -1,7 +1,10 @@
 package io.weir.linux.bpf;
 
+import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import java.lang.foreign.MemorySegment;
 import io.weir.linux.Descriptor;
 import io.weir.linux.NativeFunction;
 import java.lang.foreign.Arena;
@@ -9,6 +12,16 @@ import java.lang.foreign.Arena;
 /** A BPF program in the kernel, with its own descriptor. */
 public final class BpfProgram implements AutoCloseable {
 
+    // struct bpf_test_run_opts
+    private static final int OPTIONS_BYTES = 80;
+    private static final int DATA_IN = 8;
+    private static final int DATA_SIZE_IN = 24;
+    private static final int RETURN_VALUE = 56;
+
+    /** The kernel refuses to run a TC program without a packet. */
+    private static final int PACKET_BYTES = 64;
+
+    private static final NativeFunction RUN = NativeFunction.libbpfInt("bpf_prog_test_run_opts", JAVA_INT, ADDRESS);
     private static final NativeFunction BY_ID = NativeFunction.libbpfInt("bpf_prog_get_fd_by_id", JAVA_INT);
 
     private final Descriptor descriptor;
@@ -31,11 +44,6 @@ public final class BpfProgram implements AutoCloseable {
         return KernelInfo.program(descriptor());
     }
 
-    /** The ids of the maps that the program uses. */
-    public int[] mapIds() {
-        return KernelInfo.programMaps(descriptor());
-    }
-
     /** Stores the program in a program array, for {@code bpf_tail_call}. */
     public void putInto(BpfMap programArray, int index) {
         try (Arena arena = Arena.ofConfined()) {
@@ -45,12 +53,20 @@ public final class BpfProgram implements AutoCloseable {
     }
 
     /**
-     * Runs the program with BPF_PROG_TEST_RUN.
+     * Runs a TC program that ignores its packet once, with BPF_PROG_TEST_RUN.
      *
-     * @throws io.weir.linux.KernelException if the kernel cannot run it; the program's own return value is in the result
+     * @return the program's return value
+     * @throws io.weir.linux.KernelException if the kernel cannot run the program
      */
-    public TestRun.Result run(TestRun run) {
-        return run.on(descriptor());
+    public int run() {
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment options = arena.allocate(OPTIONS_BYTES, 8);
+            options.set(JAVA_LONG, 0, OPTIONS_BYTES);
+            options.set(ADDRESS, DATA_IN, arena.allocate(PACKET_BYTES, 8));
+            options.set(JAVA_INT, DATA_SIZE_IN, PACKET_BYTES);
+            RUN.check("running a program", descriptor(), options);
+            return options.get(JAVA_INT, RETURN_VALUE);
+        }
     }
 
     @Override

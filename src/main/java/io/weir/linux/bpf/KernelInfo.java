@@ -47,20 +47,6 @@ final class KernelInfo {
         }
     }
 
-    /** The ids of the maps a program uses. */
-    static int[] programMaps(int descriptor) {
-        try (Arena arena = Arena.ofConfined()) {
-            int count = get("reading a program's properties", descriptor, PROGRAM_BYTES, arena)
-                    .get(JAVA_INT, 52);
-            MemorySegment ids = arena.allocate(JAVA_INT, Math.max(1, count));
-            MemorySegment info = arena.allocate(PROGRAM_BYTES, 8);
-            info.set(JAVA_INT, 52, count);
-            info.set(ADDRESS, 56, ids);
-            get("reading which maps a program uses", descriptor, info, arena);
-            return ids.asSlice(0, 4L * count).toArray(JAVA_INT);
-        }
-    }
-
     static LinkInfo link(int descriptor) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment info = get("reading a link's properties", descriptor, LINK_BYTES, arena);
@@ -86,11 +72,11 @@ final class KernelInfo {
         }
     }
 
-    private static MemorySegment get(String operation, int descriptor, int bytes, Arena arena) {
+    static MemorySegment get(String operation, int descriptor, int bytes, Arena arena) {
         return get(operation, descriptor, arena.allocate(bytes, 8), arena);
     }
 
-    private static MemorySegment get(String operation, int descriptor, MemorySegment info, Arena arena) {
+    static MemorySegment get(String operation, int descriptor, MemorySegment info, Arena arena) {
         GET.check(operation, descriptor, info, arena.allocateFrom(JAVA_INT, (int) info.byteSize()));
         return info;
     }

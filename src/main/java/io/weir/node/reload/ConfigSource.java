@@ -19,11 +19,6 @@ import java.util.function.UnaryOperator;
  */
 public record ConfigSource(Path file, boolean statistics, UnaryOperator<Wanted> completion) {
 
-    /** For a file that is the whole configuration. */
-    public ConfigSource(Path file, boolean statistics) {
-        this(file, statistics, UnaryOperator.identity());
-    }
-
     /**
      * A parsed file and the resulting configuration.
      *

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.weir.linux.bpf.MapIds;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.Sizes;
@@ -20,12 +21,12 @@ class BpfObjectsTest {
 
     @Test
     void all_objects_load_and_share_their_maps() {
-        try (BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000))) {
+        try (BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of())) {
             int settings = objects.map(MapShape.SETTINGS).info().id();
             for (String program : List.of(BpfObjects.XDP, BpfObjects.INGRESS, BpfObjects.EGRESS, BpfObjects.EXPIRE)) {
-                assertThat(objects.program(program).mapIds()).as(program).contains(settings);
+                assertThat(MapIds.usedBy(objects.program(program))).as(program).contains(settings);
             }
-            assertThat(objects.program(BpfObjects.ORDER).mapIds())
+            assertThat(MapIds.usedBy(objects.program(BpfObjects.ORDER)))
                     .contains(objects.map(MapShape.EXPIRY).info().id());
             MapShape.ALL.forEach(shape -> {
                 MapInfo info = objects.map(shape.name()).info();
@@ -38,7 +39,7 @@ class BpfObjectsTest {
 
     @Test
     void maps_have_the_requested_sizes() {
-        try (BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(50_000, true))) {
+        try (BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(50_000, true), Map.of())) {
             assertThat(objects.map(MapShape.FLOWS).info().maxEntries()).isEqualTo(4672);
             assertThat(objects.map(MapShape.TOTALS).info().maxEntries()).isEqualTo(50_000);
         }
@@ -46,7 +47,7 @@ class BpfObjectsTest {
 
     @Test
     void existing_maps_are_reused_and_expiry_starts() {
-        try (BpfObjects first = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000));
+        try (BpfObjects first = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of());
                 BpfMap flows = first.map(MapShape.FLOWS).duplicate();
                 BpfObjects second =
                         BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of(MapShape.FLOWS, flows))) {
@@ -61,7 +62,7 @@ class BpfObjectsTest {
 
     @Test
     void the_timer_of_expiry_is_taken_over_while_it_fires() {
-        try (BpfObjects first = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000));
+        try (BpfObjects first = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of());
                 BpfObjects second = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000), first.maps())) {
             for (int i = 0; i < 1000; i++) {
                 first.startExpiry();
@@ -72,12 +73,11 @@ class BpfObjectsTest {
 
     @Test
     void arp_packet_is_passed_to_the_kernel() {
-        try (BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000))) {
+        try (BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of())) {
             byte[] packet = new byte[60];
             packet[12] = 0x08;
             packet[13] = 0x06; // ARP
-            assertThat(objects.program(BpfObjects.XDP)
-                            .run(io.weir.linux.bpf.TestRun.packet(packet))
+            assertThat(io.weir.linux.bpf.TestRun.packet(packet).on(objects.program(BpfObjects.XDP))
                             .action())
                     .isEqualTo(2);
         }
@@ -85,18 +85,18 @@ class BpfObjectsTest {
 
     @Test
     void unused_preloaded_program_is_released_on_close() {
-        BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000));
+        BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of());
         int settings = objects.map(MapShape.SETTINGS).info().id();
         objects.preload(BpfObjects.XDP);
         objects.close();
         Await.until(
                 "no program holds the maps",
-                () -> catchThrowable(() -> BpfMap.ofId(settings).close()) != null);
+                () -> catchThrowable(() -> MapIds.open(settings).close()) != null);
     }
 
     @Test
     void loading_a_program_after_close_fails() {
-        BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000));
+        BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of());
         objects.close();
         assertThatThrownBy(() -> objects.program(BpfObjects.XDP).close()).isInstanceOf(IllegalStateException.class);
     }

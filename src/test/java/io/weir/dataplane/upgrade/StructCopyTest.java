@@ -2,6 +2,7 @@ package io.weir.dataplane.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.dataplane.abi.FlowRecords;
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.linux.bpf.Btf;
 import io.weir.testing.Clang;
@@ -36,7 +37,7 @@ class StructCopyTest {
             StructCopy.of(BEFORE.struct("flow").orElseThrow(), FlowAbi.Flow.LAYOUT, Set.of())
                     .copy(before, 16, after, after.byteSize(), 1);
             assertThat(FlowAbi.Flow.TARGET.getInt(after)).isEqualTo(16_383);
-            assertThat(FlowAbi.Flow.proxy(after)).isEqualTo(0x654321);
+            assertThat(FlowRecords.proxy(after)).isEqualTo(0x654321);
             assertThat(FlowAbi.Flow.FLAGS.getInt(after)).isEqualTo(FlowAbi.FLOW_CLOSED_BY_TARGET);
             assertThat(FlowAbi.Flow.CREATED.get(after)).isZero();
         }

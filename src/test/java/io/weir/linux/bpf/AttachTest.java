@@ -141,7 +141,7 @@ class AttachTest {
         try (BpfProgram first = object.program("first").loaded()) {
             inside(() -> {
                 int index = NetworkInterfaces.index("left").orElseThrow();
-                assertThat(first.run(TestRun.xdp(new byte[64], index)).packet()).startsWith(index);
+                assertThat(TestRun.xdp(new byte[64], index).on(first).packet()).startsWith(index);
                 return null;
             });
         }

@@ -117,7 +117,7 @@ class LibbpfTest {
         object.load();
         try (BpfMap counts = object.map("counts").loaded();
                 BpfProgram first = object.program("first").loaded()) {
-            first.run(TestRun.packet(new byte[64]).repeat(10));
+            TestRun.packet(new byte[64]).repeat(10).on(first);
             MemorySegment value = arena.allocate(counts.valueSize(), 8);
             assertThat(counts.valueSize()).isEqualTo(8 * Cpus.possible());
             assertThat(counts.lookup(key(1), value)).isTrue();
@@ -142,7 +142,7 @@ class LibbpfTest {
             // Writes many times the size of the ring of 4,096 bytes.
             for (int i = 0; i < 2000; i++) {
                 mapped.writeInt(1, 0, i);
-                first.run(TestRun.packet(new byte[64]));
+                TestRun.packet(new byte[64]).on(first);
                 assertThat(ring.consume(record -> received.add(record.get(JAVA_LONG, 0)), 100))
                         .isEqualTo(1);
                 assertThat(received.getLast()).isEqualTo(i);
@@ -187,11 +187,11 @@ class LibbpfTest {
             byte[] packet = new byte[60];
             packet[0] = 99;
             packet[59] = 42;
-            TestRun.Result result = first.run(TestRun.packet(packet));
+            TestRun.Result result = TestRun.packet(packet).on(first);
             assertThat(result.action()).isEqualTo(3);
             assertThat(result.packet()).hasSize(60).startsWith(1).endsWith(42);
-            assertThat(marked.run(TestRun.packet(packet)).action()).isEqualTo(7);
-            assertThat(called.run(TestRun.syscall()).action()).isEqualTo(42);
+            assertThat(TestRun.packet(packet).on(marked).action()).isEqualTo(7);
+            assertThat(TestRun.syscall().on(called).action()).isEqualTo(42);
         }
     }
 
@@ -204,7 +204,7 @@ class LibbpfTest {
             // A tail call needs programs of the same type, and the frags flag must match.
             assertThatThrownBy(() -> second.putInto(calls, 0)).hasMessageContaining("EINVAL");
             first.putInto(calls, 0);
-            assertThat(first.run(TestRun.packet(new byte[64])).action()).isEqualTo(3);
+            assertThat(TestRun.packet(new byte[64]).on(first).action()).isEqualTo(3);
         }
     }
 
@@ -217,7 +217,7 @@ class LibbpfTest {
                 BpfProgram second = object.program("second").loaded();
                 BpfMap calls = object.map("calls").loaded()) {
             second.putInto(calls, 0);
-            assertThat(first.run(TestRun.packet(new byte[64])).action()).isZero();
+            assertThat(TestRun.packet(new byte[64]).on(first).action()).isZero();
         }
     }
 
@@ -252,7 +252,7 @@ class LibbpfTest {
                         BpfProgram first = object.program("first").loaded()) {
                     assertThat(shapes.lookup(key(5), arena.allocate(32, 8))).isTrue();
                     assertThat(shapes.info().id()).isEqualTo(pinned.info().id());
-                    assertThat(first.mapIds()).isNotEmpty();
+                    assertThat(MapIds.usedBy(first)).isNotEmpty();
                     assertThat(Btf.ofKernel(shapes.info().btfId())
                                     .struct(shapes.info().valueTypeId()))
                             .isEqualTo(Btf.ofObject(elf).struct("shape"));

@@ -2,6 +2,7 @@ package io.weir.node.reload;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.function.UnaryOperator;
 import io.weir.config.ConfigException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +22,7 @@ class ConfigSourceTest {
         new ProcessBuilder("mkfifo", pipe.toString()).inheritIO().start().waitFor();
         Path link = Files.createSymbolicLink(directory.resolve("link.edn"), pipe);
 
-        assertThatThrownBy(() -> new ConfigSource(link, false).read())
+        assertThatThrownBy(() -> new ConfigSource(link, false, UnaryOperator.identity()).read())
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContaining(link + ": is no regular file");
     }

@@ -98,7 +98,8 @@ public record TestRun(byte[] packet, byte[] context, int room, int repeat, int f
         return new TestRun(packet, context, (bits & LIVE_FRAMES) != 0 ? 0 : room, repeat, bits);
     }
 
-    Result on(int program) {
+    /** Runs the program. Throws only if the kernel cannot run it: the program's own return value is in the result. */
+    public Result on(BpfProgram program) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment options = arena.allocate(OPTIONS_BYTES, 8);
             MemorySegment out = arena.allocate(Math.max(1, room));
@@ -122,7 +123,7 @@ public record TestRun(byte[] packet, byte[] context, int room, int repeat, int f
                     (flags & LIVE_FRAMES) != 0
                             ? "sending live frames of a program (BPF_F_TEST_XDP_LIVE_FRAMES)"
                             : "running a program",
-                    program,
+                    program.descriptor(),
                     options);
             return new Result(
                     options.get(JAVA_INT, RETURN_VALUE),

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.dataplane.flows;
+
+import io.weir.dataplane.abi.Jiffies;
+import io.weir.dataplane.maps.BpfObjects;
+import io.weir.dataplane.maps.SourceTable;
+import java.util.Map;
+import java.util.function.Supplier;
+
+/** Creates shadow tables for programs that are loaded without a node. */
+public final class ShadowTables {
+
+    private ShadowTables() {}
+
+    /** @param hz the number of jiffies per second */
+    public static ShadowTable of(BpfObjects objects, int hz, Supplier<Map<Integer, String>> proxyNames) {
+        FlowCommands commands = new FlowCommands(objects);
+        return new ShadowTable(objects, commands, new Jiffies(hz), new ProxyNames(proxyNames), new SourceTable(objects::map), () -> {}, commands::close);
+    }
+}
