@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Measures the time until a change is in force on three nodes with revisions. */
+/** Measures the time until a change is active on three nodes with revisions. */
 final class SharedChanges {
 
     private static final int NODES = 3;
@@ -47,7 +47,7 @@ final class SharedChanges {
                 String answer = calls.ask(
                         new AdminCalls.Call("PUT", "proxies/p0/targets/10.0.0.1:80?weight=" + (i % 50 + 1), ""));
                 millis[i] = (System.nanoTime() - start) / 1e6;
-                if (!answer.contains("in force on " + NODES + " nodes")) {
+                if (!answer.contains("active on " + NODES + " nodes")) {
                     throw new IOException("a change is not on all nodes: " + answer);
                 }
             }

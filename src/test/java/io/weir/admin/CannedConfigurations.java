@@ -23,7 +23,7 @@ public final class CannedConfigurations implements Configurations, Revisions {
     private static final List<Change> CHANGES =
             List.of(new Change("proxies[web].listen.port", Optional.of("80"), Optional.of("81"), false));
     private static final Result RESULT = new Result(
-            "revision 2 is in force on 2 nodes", FIRST.id(), CHANGES, List.of("web: listens elsewhere"), true);
+            "revision 2 is active on 2 nodes", FIRST.id(), CHANGES, List.of("web: listens elsewhere"), true);
 
     private final Supplier<Desired> present;
     public volatile Desired changed;

@@ -66,14 +66,14 @@ class RevisionsTest {
         try (Conversation old = Conversation.tcp(client, "192.0.2.2", 80)) {
             assertThat(old.seen().server()).isEqualTo("web1");
             assertThat(weir(2, "target", "add", "web", "192.0.2.22:80"))
-                    .contains("web: 50 % of new connections go elsewhere", "revision 2 is in force on 2 nodes");
+                    .contains("web: 50 % of new connections go elsewhere", "revision 2 is active on 2 nodes");
             String text = weir(1, "history", "current");
             assertThat(text).contains("; the first server").doesNotContain(":cluster");
             String file =
                     lab.write("new.edn", text.replace("\"192.0.2.21:80\"", "")).toString();
 
             assertThat(weir(1, "apply", file, "--yes"))
-                    .contains("1 connection stays on a removed target", "revision 3 is in force on 2 nodes");
+                    .contains("1 connection stays on a removed target", "revision 3 is active on 2 nodes");
 
             assertThat(servers()).containsOnly("web2");
             assertThat(old.seen().server()).isEqualTo("web1");
@@ -123,7 +123,7 @@ class RevisionsTest {
                                 .replace(
                                         ":port 80", ":port 80 :addresses [\"192.0.2.1\" \"192.0.2.2\" \"192.0.2.81\"]"),
                         ""))
-                .contains("in force on 2 nodes");
+                .contains("active on 2 nodes");
         String follow = "bash " + Path.of("cluster-config/weir-vips").toAbsolutePath() + " " + lab.pins("lb2")
                 + " 192.0.2.80; ip -brief address";
         try {
@@ -141,14 +141,14 @@ class RevisionsTest {
     @Test
     @Order(5)
     void an_unconfirmed_change_is_reverted_after_its_node_dies_and_does_not_block_later_changes() throws IOException {
-        assertThat(apply(PROXIES, ", \"confirm-sec\": 2")).contains("it takes itself back in 2 s");
+        assertThat(apply(PROXIES, ", \"confirm-sec\": 2")).contains("it is rolled back in 2 s");
         NODES[1].kill();
         assertThat(ask(2)).isEqualTo("web1");
         NODES[2].await(line -> line.contains("revision 5 was not confirmed"));
         assertThat(ask(2)).isEqualTo("web2");
 
         assertThat(api(2, "revisions/rollback", "{}")).contains("has been taken back already");
-        assertThat(weir(2, "rollback", "1")).contains("revision 7 is in force on 1 node");
+        assertThat(weir(2, "rollback", "1")).contains("revision 7 is active on 1 node");
         // Revisions replace the proxies in the node's file. So if only that file mentions a missing access list, the
         // node must still start.
         String withMissingList = PROXIES.replace(":mode", ":deny {:file \"" + lab.file("missing.txt") + "\"} :mode");
@@ -162,11 +162,11 @@ class RevisionsTest {
         NODES[1].await(line -> line.contains(" ready: "));
         Path list = lab.write("blocked.txt", "198.51.100.1\n");
         assertThat(apply(PROXIES.replace(":mode", ":deny {:file \"" + list + "\"} :mode"), ""))
-                .contains("in force on 2 nodes");
+                .contains("active on 2 nodes");
         String first = checksum(2);
 
         Files.writeString(list, "");
-        assertThat(weir(2, "target", "weight", "web", "192.0.2.21:80", "50")).contains("in force on 2 nodes");
+        assertThat(weir(2, "target", "weight", "web", "192.0.2.21:80", "50")).contains("active on 2 nodes");
         assertThat(List.of(checksum(1), checksum(2))).containsOnly(first);
 
         Files.writeString(list, "198.51.100.1\n198.51.100.2\n");
@@ -178,7 +178,7 @@ class RevisionsTest {
                 .contains("\"lists\":\";; weir-list 1 ");
 
         Files.delete(list);
-        assertThat(api(2, "revisions/rollback", "{}")).contains("in force on 2 nodes");
+        assertThat(api(2, "revisions/rollback", "{}")).contains("active on 2 nodes");
         assertThat(List.of(checksum(1), checksum(2))).containsOnly(first);
     }
 
@@ -194,8 +194,8 @@ class RevisionsTest {
         Files.writeString(lab.file("hosts"), hostsFile + "192.0.2.22 old.test\n192.0.2.99 office.test\n");
         String named = PROXIES.replace("\"192.0.2.21:80\"", "\"old.test:80\"")
                 .replace(":mode", ":source-routes [{:source \"office.test\" :target \"192.0.2.21:80\"}] :mode");
-        assertThat(apply(named, "")).contains("in force on 2 nodes");
-        assertThat(apply(PROXIES, "")).contains("in force on 2 nodes");
+        assertThat(apply(named, "")).contains("active on 2 nodes");
+        assertThat(apply(PROXIES, "")).contains("active on 2 nodes");
         Files.writeString(lab.file("hosts"), hostsFile);
         Path obstacle;
         try (Stream<Path> state = Files.list(lab.file("state2"))) {
@@ -204,12 +204,12 @@ class RevisionsTest {
         }
         assertThat(apply(PROXIES.replace("21:80", "22:80"), "")).contains("lb-2 refuses it: it cannot be stored");
 
-        assertThat(api(1, "revisions/rollback", "{}")).contains("in force on 2 nodes");
+        assertThat(api(1, "revisions/rollback", "{}")).contains("active on 2 nodes");
 
         assertThat(servers()).containsOnly("web2");
         NODES[2].await(line -> line.contains("outage state_not_stored"));
         Files.delete(obstacle);
-        assertThat(apply(PROXIES, "")).contains("in force on 2 nodes");
+        assertThat(apply(PROXIES, "")).contains("active on 2 nodes");
     }
 
     @Test
@@ -220,9 +220,9 @@ class RevisionsTest {
         }
         String onBoth =
                 PROXIES.replace("21:80", "22:80").replace(":port 80", ":port 80 :interfaces [\"eth0\" \"extra0\"]");
-        Await.until("both nodes know the interface", () -> apply(onBoth, "").contains("in force on 2 nodes"));
+        Await.until("both nodes know the interface", () -> apply(onBoth, "").contains("active on 2 nodes"));
         assertThat(apply(PROXIES.replace(":port 80", ":port 80 :interfaces [\"eth0\"]"), ""))
-                .contains("in force on 2 nodes");
+                .contains("active on 2 nodes");
         // Replace the interface with a tun device. Validation still finds the name, but attaching the data path fails.
         HOSTS[2].run("ip link delete extra0 && ip tuntap add extra0 mode tun");
 
@@ -232,7 +232,7 @@ class RevisionsTest {
         assertThat(api(1, "revisions/rollback", "{}")).contains("was reverted, because it failed on lb-2");
 
         assertThat(servers()).containsOnly("web1");
-        assertThat(apply(PROXIES, "")).contains("in force on 2 nodes");
+        assertThat(apply(PROXIES, "")).contains("active on 2 nodes");
     }
 
     @Test
@@ -240,10 +240,10 @@ class RevisionsTest {
     void an_unconfirmed_change_is_reverted_even_if_a_host_name_of_the_earlier_revision_no_longer_resolves()
             throws IOException {
         Files.writeString(lab.file("hosts"), hostsFile + "192.0.2.22 gone.test\n");
-        assertThat(apply(PROXIES.replace("192.0.2.21:80", "gone.test:80"), "")).contains("in force on 2 nodes");
+        assertThat(apply(PROXIES.replace("192.0.2.21:80", "gone.test:80"), "")).contains("active on 2 nodes");
         Files.writeString(lab.file("hosts"), hostsFile);
 
-        assertThat(apply(PROXIES, ", \"confirm-sec\": 2")).contains("it takes itself back in 2 s");
+        assertThat(apply(PROXIES, ", \"confirm-sec\": 2")).contains("it is rolled back in 2 s");
 
         for (int node : List.of(1, 2)) {
             Await.until(
@@ -252,7 +252,7 @@ class RevisionsTest {
         }
 
         assertThat(servers()).containsOnly("web2");
-        assertThat(apply(PROXIES, "")).contains("in force on 2 nodes");
+        assertThat(apply(PROXIES, "")).contains("active on 2 nodes");
     }
 
     @Test

@@ -51,7 +51,7 @@ public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
             }
             if (stored.containsKey(file) && Files.notExists(file)) {
                 if (foreign.isEmpty()) {
-                    ignored.add(file + " does not exist, so the stored list stays in force");
+                    ignored.add(file + " does not exist, so the stored list stays active");
                 }
                 return;
             }

@@ -198,7 +198,7 @@ final class RevisionRunner implements Runner {
                     Stream.concat(optionalHosts.stream(), returning.stream()).collect(Collectors.toSet());
             record(revision, desired);
             Revision.Origin origin = revision.header().origin();
-            LOG.info("revision {} by {} is in force: {}", revision.header().number(), origin.author(), origin.note());
+            LOG.info("revision {} by {} is active: {}", revision.header().number(), origin.author(), origin.note());
             Changes.between(before, desired).stream()
                     .limit(LOGGED_CHANGES)
                     .forEach(change -> LOG.info("  {}", change.detailedLine()));

@@ -180,7 +180,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
                 && (chain.getFirst().isByTimer()
                         || chain.getFirst().origin().author().equals(AUTOMATIC))) {
             throw refused(
-                    "the last change has been taken back already: to go further, name a revision of 'weir history'");
+                    "the last change was already rolled back: to go further, name a revision of 'weir history'");
         }
         return chain.stream()
                 .filter(header -> !header.content().equals(chain.getFirst().content()))
@@ -233,7 +233,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
 
     private void requireConfirmed() {
         secondsLeft().ifPresent(seconds -> {
-            throw refused("revision " + view.history().head().orElseThrow().number() + " takes itself back in "
+            throw refused("revision " + view.history().head().orElseThrow().number() + " is rolled back in "
                     + seconds + " s: run 'weir confirm' or 'weir rollback' first");
         });
     }
@@ -313,7 +313,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
                 outcome.nodes() - outcome.silent().size() - outcome.failures().size(), "node");
         String message = isDryRun
                 ? nodes + " can run it"
-                : "revision " + revision.number() + " is in force on " + nodes
+                : "revision " + revision.number() + " is active on " + nodes
                         + outcome.silent().stream()
                                 .map(peer -> "; " + peer + " has not answered")
                                 .collect(Collectors.joining())
@@ -321,7 +321,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
                                 .map(failure -> "; it has failed on " + failure)
                                 .collect(Collectors.joining())
                         + (revision.confirmSeconds() > 0
-                                ? "; it takes itself back in " + revision.confirmSeconds()
+                                ? "; it is rolled back in " + revision.confirmSeconds()
                                         + " s unless 'weir confirm' follows"
                                 : "");
         if (!outcome.failures().isEmpty()) {

@@ -156,7 +156,7 @@ public final class SharedConfiguration implements AutoCloseable {
                 .findFirst()
                 .filter(_ -> !view.isCatchingUp())
                 .map(lost -> "nodes were changed while they were apart, and what "
-                        + lost.origin().node() + " had is not in force (" + lost.id()
+                        + lost.origin().node() + " had is not active (" + lost.id()
                         + "): see 'weir history', then 'weir confirm' or 'weir rollback'");
     }
 
@@ -164,7 +164,7 @@ public final class SharedConfiguration implements AutoCloseable {
         return service.secondsLeft()
                 .filter(_ -> !service.view().isCatchingUp())
                 .map(seconds ->
-                        "the newest revision takes itself back in " + seconds + " s, unless 'weir confirm' follows");
+                        "the newest revision is rolled back in " + seconds + " s, unless 'weir confirm' follows");
     }
 
     /**

@@ -51,7 +51,7 @@ class ListUpdateTest {
         assertThat(reload(file, "lb-2", BEFORE_THE_FILE)).isEqualTo(new ListUpdate(Map.of(), List.of()));
         assertThat(reload(file, "lb-1", BEFORE_THE_FILE))
                 .isEqualTo(
-                        new ListUpdate(Map.of(), List.of(file + " does not exist, so the stored list stays in force")));
+                        new ListUpdate(Map.of(), List.of(file + " does not exist, so the stored list stays active")));
     }
 
     @Test
