@@ -1,6 +1,5 @@
 package io.weir;
 
-import java.util.function.UnaryOperator;
 import io.weir.admin.metrics.CheckLatencies;
 import io.weir.admin.metrics.Metrics;
 import io.weir.admin.metrics.Metrics.Format;
@@ -36,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;

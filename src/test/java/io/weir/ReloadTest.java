@@ -3,7 +3,6 @@ package io.weir;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.function.UnaryOperator;
 import io.weir.admin.HttpError;
 import io.weir.admin.metrics.ReloadCounts;
 import io.weir.config.ConfigException;
@@ -24,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -134,7 +134,8 @@ class ReloadTest extends ReloadFixture {
     void the_stats_flag_overrides_the_file() {
         operations.enableStatistics(true);
 
-        assertThat(reload.run("test", new ConfigSource(file, true, UnaryOperator.identity())::read)).isEmpty();
+        assertThat(reload.run("test", new ConfigSource(file, true, UnaryOperator.identity())::read))
+                .isEmpty();
 
         assertThat(snapshot().settings().orElseThrow().statsEnabled()).isTrue();
     }

@@ -120,7 +120,9 @@ final class Driver implements AutoCloseable {
         step.answer().ifPresent(answer -> plan.put("answer", answer.bytes()));
         plan.set("answer_address_at", step.answer().map(Frame::addressAt).orElse(0));
         plan.set("answer_port_at", step.answer().map(Frame::portAt).orElse(0));
-        TestRun.Result result = TestRun.xdp(new byte[Frame.BYTES], step.interfaceIndex()).repeat(packets).on(object.program("drive"));
+        TestRun.Result result = TestRun.xdp(new byte[Frame.BYTES], step.interfaceIndex())
+                .repeat(packets)
+                .on(object.program("drive"));
         if (result.action() == XDP_ABORTED || plan.get("failed") != 0) {
             throw new IllegalStateException("packets did not reach the program");
         }

@@ -147,7 +147,9 @@ final class FlowTable implements AutoCloseable {
         walk.set("mask", flows - 1);
         walk.set("missed", 0);
         int runs = Math.max(1, lookups / LOOKUPS);
-        double nanos = TestRun.packet(new byte[Frame.BYTES]).repeat(runs).on(object.program(really ? kind.with : kind.without))
+        double nanos = TestRun.packet(new byte[Frame.BYTES])
+                .repeat(runs)
+                .on(object.program(really ? kind.with : kind.without))
                 .nanos();
         if (walk.get("missed") > lookups / 20) {
             throw new IllegalStateException("more than one flow of twenty is not where most are");

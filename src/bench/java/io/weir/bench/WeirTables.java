@@ -3,13 +3,9 @@ package io.weir.bench;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
-import io.weir.dataplane.abi.FlowRecords;
-import io.weir.dataplane.maps.Counters;
-import io.weir.dataplane.flows.ProxyNames;
-import io.weir.dataplane.abi.Jiffies;
-import io.weir.dataplane.flows.ShadowTables;
-import io.weir.linux.bpf.MapIds;
 import io.weir.dataplane.abi.FlowAbi;
+import io.weir.dataplane.abi.FlowRecords;
+import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.ObjectFiles;
@@ -20,14 +16,18 @@ import io.weir.dataplane.abi.TargetAbi;
 import io.weir.dataplane.abi.VipFilter;
 import io.weir.dataplane.flows.FlowCommands;
 import io.weir.dataplane.flows.OwnFlowTable;
+import io.weir.dataplane.flows.ProxyNames;
 import io.weir.dataplane.flows.ShadowTable;
+import io.weir.dataplane.flows.ShadowTables;
 import io.weir.dataplane.maps.BpfObjects;
+import io.weir.dataplane.maps.Counters;
 import io.weir.dataplane.maps.PortIndex;
 import io.weir.dataplane.maps.SettingsTable;
 import io.weir.dataplane.maps.SourceTable;
 import io.weir.flow.OwnFlows;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.BpfProgram;
+import io.weir.linux.bpf.MapIds;
 import io.weir.linux.bpf.MappedArray;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
@@ -135,7 +135,8 @@ final class WeirTables implements AutoCloseable {
     OwnFlows ownFlows(Map<Integer, String> proxies) {
         FlowCommands own = new FlowCommands(objects);
         orders.add(own);
-        return new OwnFlowTable(objects::map, new Jiffies(wire.hz()), new ProxyNames(() -> proxies), new Counters(objects::map), own);
+        return new OwnFlowTable(
+                objects::map, new Jiffies(wire.hz()), new ProxyNames(() -> proxies), new Counters(objects::map), own);
     }
 
     /** The table of replicated flows, for the single listener. */

@@ -16,11 +16,9 @@ import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Flow;
 import io.weir.model.TranslatedSource;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiPredicate;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Reads a data path from its pins, with or without a running node. */

@@ -22,8 +22,8 @@ public final class CannedConfigurations implements Configurations, Revisions {
             Optional.empty(), new Revision.Origin("root", "lb-1", 1, "a file"), 0, List.of(), "{:proxies []}");
     private static final List<Change> CHANGES =
             List.of(new Change("proxies[web].listen.port", Optional.of("80"), Optional.of("81"), false));
-    private static final Result RESULT = new Result(
-            "revision 2 is active on 2 nodes", FIRST.id(), CHANGES, List.of("web: listens elsewhere"), true);
+    private static final Result RESULT =
+            new Result("revision 2 is active on 2 nodes", FIRST.id(), CHANGES, List.of("web: listens elsewhere"), true);
 
     private final Supplier<Desired> present;
     public volatile Desired changed;

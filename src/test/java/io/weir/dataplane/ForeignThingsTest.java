@@ -2,7 +2,6 @@ package io.weir.dataplane;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Map;
 import io.weir.dataplane.abi.AbiCheck;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ObjectFiles;
@@ -26,6 +25,7 @@ import io.weir.testing.Namespaces;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterEach;

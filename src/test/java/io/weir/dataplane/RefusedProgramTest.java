@@ -55,7 +55,8 @@ class RefusedProgramTest {
                 true,
                 false,
                 Optional.of("pci"));
-        try (BpfObjects objects = BpfObjects.load(new ObjectFiles(Map.of("weir_xdp", unchecked)), new Sizes(1000), Map.of())) {
+        try (BpfObjects objects =
+                BpfObjects.load(new ObjectFiles(Map.of("weir_xdp", unchecked)), new Sizes(1000), Map.of())) {
             assertThat(ModeChoice.loaded(card, XdpMode.AUTO, ModeChoice.of(card, XdpMode.AUTO, false), objects))
                     .isEqualTo(new Attachment(
                             XdpMode.TC, "the kernel refused to load the program weir_xdp: EACCES, the log says why"));

@@ -3,7 +3,6 @@ package io.weir.dataplane;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.weir.linux.bpf.MapIds;
 import io.weir.dataplane.abi.AbiCheck;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
@@ -20,6 +19,7 @@ import io.weir.linux.KernelException;
 import io.weir.linux.bpf.BpfLink;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.BpfProgram;
+import io.weir.linux.bpf.MapIds;
 import io.weir.linux.bpf.MappedArray;
 import io.weir.model.Flow;
 import io.weir.model.Settings;

@@ -91,8 +91,8 @@ class TrafficTest {
                         .isEqualTo(Map.of(new DataPathCounts.Place(1, 1), new DataPathCounts.Connections(1, 1)));
                 assertThat(dataplane.counters().tables().get("flows")).isEqualTo(new DataPathCounts.Table(2, 2000));
             }
-            TrafficLab.await(
-                    () -> dataplane.flowsOn(1) == 0 && ConfirmedFlows.of(dataplane).isEmpty());
+            TrafficLab.await(() ->
+                    dataplane.flowsOn(1) == 0 && ConfirmedFlows.of(dataplane).isEmpty());
             Subscription<FlowEvent> events = stream.subscribe(10);
             stream.start(); // the events waited in the ring buffer
             Opened opened = (Opened) events.next(DEADLINE).orElseThrow();

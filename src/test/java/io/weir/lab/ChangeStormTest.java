@@ -2,8 +2,8 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.ConfirmedFlows;
 import io.weir.LoadBalancer;
+import io.weir.dataplane.ConfirmedFlows;
 import io.weir.dataplane.PinnedDataplane;
 import io.weir.lab.Site.Frames;
 import io.weir.linux.NetworkNamespace;

@@ -86,7 +86,11 @@ final class SniSite implements AutoCloseable {
                 IpAddress.parse(visit.socket().getLocalAddress().getHostAddress()),
                 visit.socket().getLocalPort());
         try (PinnedDataplane pinned = PinnedDataplane.open(weir.pins()).orElseThrow()) {
-            return ConfirmedFlows.of(pinned).stream().filter(flow -> flow.client().equals(end)).findFirst().orElseThrow().sniRoute();
+            return ConfirmedFlows.of(pinned).stream()
+                    .filter(flow -> flow.client().equals(end))
+                    .findFirst()
+                    .orElseThrow()
+                    .sniRoute();
         }
     }
 

@@ -87,8 +87,7 @@ class BuildingBlocksTest {
             }) {
                 Packet packet = Packet.between(family, from, to, transport);
                 Packet swapped = packet.outOf(to.address(family), to.port() + 1).toward(from);
-                assertThat(TestRun.packet(packet.frame()).on(swapEnds).packet())
-                        .isEqualTo(swapped.frame());
+                assertThat(TestRun.packet(packet.frame()).on(swapEnds).packet()).isEqualTo(swapped.frame());
             }
         }
     }

@@ -3,12 +3,12 @@ package io.weir.packet;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
-import io.weir.dataplane.flows.ShadowTables;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.Reason;
 import io.weir.dataplane.abi.TargetAbi;
 import io.weir.dataplane.flows.ShadowTable;
+import io.weir.dataplane.flows.ShadowTables;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.linux.KernelException;
 import io.weir.linux.bpf.BpfMap;
@@ -260,7 +260,8 @@ public final class DataPath implements AutoCloseable {
             case INGRESS -> BpfObjects.INGRESS;
             case EGRESS -> BpfObjects.EGRESS;
         };
-        return new TestRun(frame, run.context(), Math.max(run.room(), LONGEST_MADE), 1, run.flags()).on(objects.program(program));
+        return new TestRun(frame, run.context(), Math.max(run.room(), LONGEST_MADE), 1, run.flags())
+                .on(objects.program(program));
     }
 
     public Counters counters() {

@@ -3,11 +3,11 @@ package io.weir.packet;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
-import io.weir.dataplane.abi.FlowRecords;
 import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.FlowCommandAbi;
+import io.weir.dataplane.abi.FlowRecords;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.PoolAbi;

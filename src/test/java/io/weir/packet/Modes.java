@@ -3,7 +3,6 @@ package io.weir.packet;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
-import io.weir.linux.bpf.MapIds;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.ServiceAbi;
@@ -13,6 +12,7 @@ import io.weir.dataplane.maps.BpfObjects;
 import io.weir.dataplane.maps.PortIndex;
 import io.weir.dataplane.maps.SourceTable;
 import io.weir.linux.bpf.BpfMap;
+import io.weir.linux.bpf.MapIds;
 import io.weir.linux.bpf.MappedArray;
 import io.weir.model.IpAddress.Family;
 import java.lang.foreign.Arena;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.packet;
 
-import java.util.Map;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.Sizes;
@@ -12,6 +11,7 @@ import io.weir.linux.bpf.MappedArray;
 import io.weir.linux.bpf.RingBuffer;
 import java.lang.foreign.Arena;
 import java.lang.foreign.ValueLayout;
+import java.util.Map;
 import java.util.stream.IntStream;
 
 /** Keeps the BPF programs of one test loaded for the next, because the verifier takes longer than most tests. */

@@ -167,9 +167,9 @@ class WaitingTest extends SurroundedTest {
     }
 
     private static TestRun.Result poll(Story story, TestRun.Result before) {
-        return TestRun.packet(before.packet()).withContext(before.context()).on(story.path()
-                .objects()
-                .program(BpfObjects.WAIT));
+        return TestRun.packet(before.packet())
+                .withContext(before.context())
+                .on(story.path().objects().program(BpfObjects.WAIT));
     }
 
     private static int waiting(Story story) {

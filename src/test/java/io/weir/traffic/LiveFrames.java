@@ -10,7 +10,8 @@ record LiveFrames(BpfProgram program, int frameBytes) implements FrameSource {
     public void send(int frames) {
         TestRun.packet(new byte[frameBytes])
                 .withFlags(TestRun.LIVE_FRAMES)
-                .repeat(frames).on(program);
+                .repeat(frames)
+                .on(program);
     }
 
     @Override

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.admin.routes;
 
-import io.weir.config.ConfigParts;
 import io.weir.admin.ConfigCodec;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
+import io.weir.config.ConfigParts;
 import io.weir.engine.RefusedException;
 import io.weir.model.Desired;
 import io.weir.model.Group;

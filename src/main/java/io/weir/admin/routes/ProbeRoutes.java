@@ -1,9 +1,9 @@
 package io.weir.admin.routes;
 
-import io.weir.config.ConfigParts;
 import io.weir.admin.ConfigCodec;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
+import io.weir.config.ConfigParts;
 import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.Endpoint;

@@ -1,6 +1,5 @@
 package io.weir.admin.server;
 
-import io.weir.config.ConfigSchemas;
 import io.javalin.Javalin;
 import io.javalin.config.JavalinConfig;
 import io.javalin.http.Context;
@@ -21,6 +20,7 @@ import io.weir.admin.routes.RouteResponse;
 import io.weir.admin.routes.RouteTable;
 import io.weir.admin.routes.Shape;
 import io.weir.admin.views.ApiJson;
+import io.weir.config.ConfigSchemas;
 import io.weir.engine.Snapshot;
 import io.weir.model.AdminApi;
 import java.util.ArrayList;

@@ -1,7 +1,5 @@
 package io.weir.dataplane.abi;
 
-import java.lang.foreign.MemorySegment;
-
 /** The structs of {@code bpf/abi/abi.h} for flows and their keys. */
 public final class FlowAbi {
 

@@ -6,7 +6,6 @@ import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.StoredFlow;
 import io.weir.dataplane.host.KernelErrors;
-import io.weir.dataplane.maps.BpfObjects;
 import io.weir.dataplane.maps.Counters;
 import io.weir.dataplane.maps.SourceTable;
 import io.weir.flow.FlowRecord;
@@ -22,13 +21,11 @@ import java.lang.foreign.ValueLayout;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
-import java.util.function.Supplier;
 
 /** Reads this node's flows for replication to peers. Not thread-safe. */
 public final class OwnFlowTable implements OwnFlows {

@@ -4,10 +4,10 @@ import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
-import java.lang.foreign.MemorySegment;
 import io.weir.linux.Descriptor;
 import io.weir.linux.NativeFunction;
 import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 
 /** A BPF program in the kernel, with its own descriptor. */
 public final class BpfProgram implements AutoCloseable {

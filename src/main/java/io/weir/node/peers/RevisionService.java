@@ -179,8 +179,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
         if (!chain.isEmpty()
                 && (chain.getFirst().isByTimer()
                         || chain.getFirst().origin().author().equals(AUTOMATIC))) {
-            throw refused(
-                    "the last change was already rolled back: to go further, name a revision of 'weir history'");
+            throw refused("the last change was already rolled back: to go further, name a revision of 'weir history'");
         }
         return chain.stream()
                 .filter(header -> !header.content().equals(chain.getFirst().content()))
@@ -233,8 +232,8 @@ public final class RevisionService implements Revisions, AutoCloseable {
 
     private void requireConfirmed() {
         secondsLeft().ifPresent(seconds -> {
-            throw refused("revision " + view.history().head().orElseThrow().number() + " is rolled back in "
-                    + seconds + " s: run 'weir confirm' or 'weir rollback' first");
+            throw refused("revision " + view.history().head().orElseThrow().number() + " is rolled back in " + seconds
+                    + " s: run 'weir confirm' or 'weir rollback' first");
         });
     }
 

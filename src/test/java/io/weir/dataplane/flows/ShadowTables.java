@@ -15,6 +15,13 @@ public final class ShadowTables {
     /** @param hz the number of jiffies per second */
     public static ShadowTable of(BpfObjects objects, int hz, Supplier<Map<Integer, String>> proxyNames) {
         FlowCommands commands = new FlowCommands(objects);
-        return new ShadowTable(objects, commands, new Jiffies(hz), new ProxyNames(proxyNames), new SourceTable(objects::map), () -> {}, commands::close);
+        return new ShadowTable(
+                objects,
+                commands,
+                new Jiffies(hz),
+                new ProxyNames(proxyNames),
+                new SourceTable(objects::map),
+                () -> {},
+                commands::close);
     }
 }

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.weir.linux.bpf.MapIds;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.Sizes;
 import io.weir.lab.Await;
 import io.weir.linux.bpf.BpfMap;
+import io.weir.linux.bpf.MapIds;
 import io.weir.linux.bpf.MapInfo;
 import io.weir.testing.KernelTest;
 import java.util.List;
@@ -77,7 +77,8 @@ class BpfObjectsTest {
             byte[] packet = new byte[60];
             packet[12] = 0x08;
             packet[13] = 0x06; // ARP
-            assertThat(io.weir.linux.bpf.TestRun.packet(packet).on(objects.program(BpfObjects.XDP))
+            assertThat(io.weir.linux.bpf.TestRun.packet(packet)
+                            .on(objects.program(BpfObjects.XDP))
                             .action())
                     .isEqualTo(2);
         }

@@ -2,8 +2,8 @@ package io.weir.dataplane.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.FlowRecords;
 import io.weir.dataplane.abi.FlowAbi;
+import io.weir.dataplane.abi.FlowRecords;
 import io.weir.linux.bpf.Btf;
 import io.weir.testing.Clang;
 import java.lang.foreign.Arena;

@@ -76,7 +76,14 @@ class OptionLayoutTest {
                 "REPEAT repeat",
                 "DURATION duration",
                 "FLAGS flags");
-        struct(rows, BpfProgram.class, "bpf_test_run_opts", "OPTIONS_BYTES", "DATA_IN data_in", "DATA_SIZE_IN data_size_in", "RETURN_VALUE retval");
+        struct(
+                rows,
+                BpfProgram.class,
+                "bpf_test_run_opts",
+                "OPTIONS_BYTES",
+                "DATA_IN data_in",
+                "DATA_SIZE_IN data_size_in",
+                "RETURN_VALUE retval");
         struct(rows, TestRun.class, "xdp_md", "XDP_BYTES", "XDP_DATA_END data_end", "XDP_INGRESS ingress_ifindex");
         struct(rows, TestRun.class, "__sk_buff", "SKB_BYTES", "SKB_INGRESS ingress_ifindex", "SKB_INTERFACE ifindex");
         struct(rows, BpfLink.class, "bpf_link_create_opts", "OPTIONS_BYTES", "FLAGS flags");
