@@ -147,7 +147,7 @@ class RevisionsTest {
         NODES[2].await(line -> line.contains("revision 5 was not confirmed"));
         assertThat(ask(2)).isEqualTo("web2");
 
-        assertThat(api(2, "revisions/rollback", "{}")).contains("has been taken back already");
+        assertThat(api(2, "revisions/rollback", "{}")).contains("was already rolled back");
         assertThat(weir(2, "rollback", "1")).contains("revision 7 is active on 1 node");
         // Revisions replace the proxies in the node's file. So if only that file mentions a missing access list, the
         // node must still start.
