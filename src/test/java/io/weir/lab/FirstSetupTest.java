@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.testing.LabTest;
 import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** The package starts a node without proxies. That node is restarted with the first real configuration. */
@@ -23,8 +24,11 @@ class FirstSetupTest {
             Program running = peer.begin(clustered(lab, peer, 1));
             Program empty = weir.begin("{:proxies [] :settings {:pin-path \"%s\"}}".formatted(weir.pins()));
             running.await(line -> line.contains(" ready: "));
+            long peerReadyAt = System.nanoTime();
             empty.await(line -> line.contains(" ready: "));
             empty.stop();
+            // If two nodes with the same id start within 5 s, a random number decides which of them leaves.
+            Await.until("the peer is more than 5 s old", () -> System.nanoTime() - peerReadyAt > TimeUnit.SECONDS.toNanos(5));
 
             // Both nodes have the same id, so the second node never receives its peer's connections.
             weir.begin(clustered(lab, weir, 2)).await(line -> line.contains(" ready: "));

@@ -50,7 +50,7 @@ public final class DataPathLocations {
         if (parent != null && Files.isDirectory(parent) && !Files.isExecutable(parent)) {
             return "this user may not look for a data path under " + parent + ": run it with sudo";
         }
-        return "notFound is pinned under " + pinPath + ": start it with 'weir run', or name the place with --pin-path"
+        return "nothing is pinned under " + pinPath + ": start it with 'weir run', or name the place with --pin-path"
                 + (others.isEmpty()
                         ? ""
                         : others.stream()
