@@ -132,7 +132,19 @@ public record Cluster(
 
     /** Returns a copy that refuses peers whose version has no forward secrecy. */
     public Cluster withForwardSecrecy() {
-        return Records.with(this, "requireForwardSecrecy", true);
+        return new Cluster(
+                enabled,
+                nodeId,
+                bindAddress,
+                bindPort,
+                advertiseAddress,
+                seeds,
+                gossip,
+                detection,
+                sync,
+                keyringFile,
+                insecure,
+                true);
     }
 
     /** Whether this node replicates its connections to peers. */
@@ -164,12 +176,34 @@ public record Cluster(
      * @param address the address; empty to detect it from the seeds
      */
     public Cluster withBindAddress(Optional<IpAddress> address) {
-        Binding binding = address.isEmpty() ? Binding.AUTO : Binding.AS_WRITTEN;
-        return Records.with(this, "bindAddress", address.orElse(DEFAULT.bindAddress))
-                .withSeeds(AnnotatedList.of(seeds, binding, Binding.AS_WRITTEN));
+        return new Cluster(
+                enabled,
+                nodeId,
+                address.orElse(DEFAULT.bindAddress),
+                bindPort,
+                advertiseAddress,
+                AnnotatedList.of(seeds, address.isEmpty() ? Binding.AUTO : Binding.AS_WRITTEN, Binding.AS_WRITTEN),
+                gossip,
+                detection,
+                sync,
+                keyringFile,
+                insecure,
+                requireForwardSecrecy);
     }
 
     Cluster withSeeds(List<Seed> others) {
-        return Records.with(this, "seeds", others);
+        return new Cluster(
+                enabled,
+                nodeId,
+                bindAddress,
+                bindPort,
+                advertiseAddress,
+                others,
+                gossip,
+                detection,
+                sync,
+                keyringFile,
+                insecure,
+                requireForwardSecrecy);
     }
 }

@@ -155,10 +155,32 @@ public record ControlPlane(
             Optional.empty());
 
     public ControlPlane withRateLimits(RateLimits other) {
-        return Records.with(this, "rateLimits", other);
+        return new ControlPlane(
+                health,
+                drains,
+                loadBalancing,
+                other,
+                metrics,
+                adminApi,
+                accessLog,
+                dnsCache,
+                circuitBreaker,
+                cluster,
+                vrrpNotifyFifo);
     }
 
     ControlPlane withCluster(Cluster other) {
-        return Records.with(this, "cluster", other);
+        return new ControlPlane(
+                health,
+                drains,
+                loadBalancing,
+                rateLimits,
+                metrics,
+                adminApi,
+                accessLog,
+                dnsCache,
+                circuitBreaker,
+                other,
+                vrrpNotifyFifo);
     }
 }

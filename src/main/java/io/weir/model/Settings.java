@@ -111,35 +111,115 @@ public record Settings(
     }
 
     public Settings withStatsEnabled(boolean enabled) {
-        return Records.with(this, "statsEnabled", enabled);
+        return new Settings(
+                enabled,
+                timeouts,
+                maxConnections,
+                xdpMode,
+                replyInterfaces,
+                routeLocalnet,
+                pinPath,
+                onStop,
+                guards,
+                control);
     }
 
     public Settings withTimeouts(Timeouts other) {
-        return Records.with(this, "timeouts", other);
+        return new Settings(
+                statsEnabled,
+                other,
+                maxConnections,
+                xdpMode,
+                replyInterfaces,
+                routeLocalnet,
+                pinPath,
+                onStop,
+                guards,
+                control);
     }
 
     public Settings withMaxConnections(int connections) {
-        return Records.with(this, "maxConnections", connections);
+        return new Settings(
+                statsEnabled,
+                timeouts,
+                connections,
+                xdpMode,
+                replyInterfaces,
+                routeLocalnet,
+                pinPath,
+                onStop,
+                guards,
+                control);
     }
 
     public Settings withXdpMode(XdpMode mode) {
-        return Records.with(this, "xdpMode", mode);
+        return new Settings(
+                statsEnabled,
+                timeouts,
+                maxConnections,
+                mode,
+                replyInterfaces,
+                routeLocalnet,
+                pinPath,
+                onStop,
+                guards,
+                control);
     }
 
     public Settings withReplyInterfaces(Optional<List<String>> names) {
-        return Records.with(this, "replyInterfaces", names);
+        return new Settings(
+                statsEnabled,
+                timeouts,
+                maxConnections,
+                xdpMode,
+                names,
+                routeLocalnet,
+                pinPath,
+                onStop,
+                guards,
+                control);
     }
 
     public Settings withRouteLocalnet(Optional<Boolean> set) {
-        return Records.with(this, "routeLocalnet", set);
+        return new Settings(
+                statsEnabled,
+                timeouts,
+                maxConnections,
+                xdpMode,
+                replyInterfaces,
+                set,
+                pinPath,
+                onStop,
+                guards,
+                control);
     }
 
     public Settings withPinPath(Path path) {
-        return Records.with(this, "pinPath", path);
+        return new Settings(
+                statsEnabled,
+                timeouts,
+                maxConnections,
+                xdpMode,
+                replyInterfaces,
+                routeLocalnet,
+                path,
+                onStop,
+                guards,
+                control);
     }
 
     public Settings withOnStop(OnStop action) {
-        return Records.with(this, "onStop", action);
+        return new Settings(
+                statsEnabled,
+                timeouts,
+                maxConnections,
+                xdpMode,
+                replyInterfaces,
+                routeLocalnet,
+                pinPath,
+                action,
+                guards,
+                control);
     }
 
     public Settings withControl(ControlPlane other) {
@@ -201,11 +281,31 @@ public record Settings(
         Cluster cluster = plain.cluster();
         ControlPlane other =
                 plain.withCluster(cluster.withSeeds(AnnotatedList.of(cluster.seeds(), hidden, Hidden.NONE)));
-        return Records.with(this, "control", other);
+        return new Settings(
+                statsEnabled,
+                timeouts,
+                maxConnections,
+                xdpMode,
+                replyInterfaces,
+                routeLocalnet,
+                pinPath,
+                onStop,
+                guards,
+                other);
     }
 
     public Settings withGuards(Guards other) {
-        return Records.with(this, "guards", other);
+        return new Settings(
+                statsEnabled,
+                timeouts,
+                maxConnections,
+                xdpMode,
+                replyInterfaces,
+                routeLocalnet,
+                pinPath,
+                onStop,
+                other,
+                control);
     }
 
     @Override
