@@ -25,7 +25,7 @@ class TargetCommandsTest extends NodeCommandFixture {
     void a_drain_waits_for_its_last_connection() throws Exception {
         rig.active.set(2);
         Thread ends = Thread.ofVirtual().start(() -> {
-            Await.until("the drain is under way", () -> rig.operations.drains().isDraining(FIRST));
+            Await.until("the wait has begun", () -> out.toString().contains("2 left"));
             rig.active.set(0);
         });
 

@@ -190,7 +190,7 @@ class AbiCheckTest {
 
     /**
      * Maps are pinned under this name. If it changes, an upgrade must copy the running version's maps instead of
-     * reusing them. Only a changed layout justifies that.
+     * reusing them. Only a changed layout or a new enum constant justifies that.
      */
     @Test
     void abi_hash_is_unchanged() {
