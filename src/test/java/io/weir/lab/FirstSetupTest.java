@@ -28,7 +28,9 @@ class FirstSetupTest {
             empty.await(line -> line.contains(" ready: "));
             empty.stop();
             // If two nodes with the same id start within 5 s, a random number decides which of them leaves.
-            Await.until("the peer is more than 5 s old", () -> System.nanoTime() - peerReadyAt > TimeUnit.SECONDS.toNanos(5));
+            Await.until(
+                    "the peer is more than 5 s old",
+                    () -> System.nanoTime() - peerReadyAt > TimeUnit.SECONDS.toNanos(5));
 
             // Both nodes have the same id, so the second node never receives its peer's connections.
             weir.begin(clustered(lab, weir, 2)).await(line -> line.contains(" ready: "));

@@ -130,11 +130,24 @@ class HiddenFieldsTest {
 
         assertThat(strict.requireForwardSecrecy()).isTrue();
         assertThat(strict.findsBindAddress()).isTrue();
-        assertThat(Records.with(settings, "control", control.withCluster(strict))
-                        .revisions())
+        assertThat(withControl(settings, control.withCluster(strict)).revisions())
                 .isTrue();
-        assertThat(Records.with(settings, "control", control.withRateLimits(control.rateLimits())))
+        assertThat(withControl(settings, control.withRateLimits(control.rateLimits())))
                 .isEqualTo(settings);
+    }
+
+    private static Settings withControl(Settings settings, ControlPlane control) {
+        return new Settings(
+                settings.statsEnabled(),
+                settings.timeouts(),
+                settings.maxConnections(),
+                settings.xdpMode(),
+                settings.replyInterfaces(),
+                settings.routeLocalnet(),
+                settings.pinPath(),
+                settings.onStop(),
+                settings.guards(),
+                control);
     }
 
     /** Calls the method with the value of each accessor that has the type of its parameter. */
