@@ -257,7 +257,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
             long own = halfOpen.on(target)
                     + Math.max(counters.active(target), counters.target(target).open());
             // A shadow counts as a flow, because this node may still take it over.
-            return own == 0 && shadowTargets.has(target) ? 1 : own;
+            return own <= 0 && shadowTargets.has(target) ? 1 : own;
         });
     }
 

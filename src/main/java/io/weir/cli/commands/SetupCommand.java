@@ -286,6 +286,7 @@ final class SetupCommand extends Subcommand {
         SetupCommand first = new SetupCommand();
         new picocli.CommandLine(first).setExpandAtFiles(false).parseArgs(options.toArray(String[]::new));
         first.parent = parent;
+        first.spec = spec;
         first.clients = clients;
         services()
                 .network()

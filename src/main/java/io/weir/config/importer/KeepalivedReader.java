@@ -127,7 +127,8 @@ public final class KeepalivedReader {
         } else {
             readFiles.run();
         }
-        if (!files.isEmpty()) {
+        // A caller of unexpanded() must see an include with extra words, because only the first word was followed.
+        if (!files.isEmpty() && (macros.isPresent() || include.words.size() == 2)) {
             text.set(at, "# The lines of: " + text.get(at).strip());
         }
         files.forEach((file, lines) -> read(file, lines, depth + 1));

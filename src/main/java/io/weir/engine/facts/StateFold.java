@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /** {@code state' = fold(state, event, now)}: applies an event, or refuses a command that contradicts the state. */
@@ -148,27 +149,26 @@ public final class StateFold {
     }
 
     private static int position(List<Proxy> proxies, String name) {
-        return position(
-                proxies, proxy -> proxy.name().equals(name), Reason.UNKNOWN_PROXY, "there is no proxy '" + name + "'");
+        return position(proxies, proxy -> proxy.name().equals(name), () -> RefusedException.unknownProxy(name));
     }
 
     private static int position(Proxy proxy, Source source) {
         String missing = "proxy '" + proxy.name() + "' has no route for " + source.text();
-        return position(proxy.sourceRoutes(), route -> route.source().equals(source), Reason.UNKNOWN_ROUTE, missing);
+        return position(proxy.sourceRoutes(), route -> route.source().equals(source), () -> new RefusedException(Reason.UNKNOWN_ROUTE, missing));
     }
 
     private static int position(Proxy proxy, String hostname) {
         String missing = "proxy '" + proxy.name() + "' has no SNI route for " + hostname;
-        return position(proxy.sniRoutes(), route -> route.hostname().equals(hostname), Reason.UNKNOWN_ROUTE, missing);
+        return position(proxy.sniRoutes(), route -> route.hostname().equals(hostname), () -> new RefusedException(Reason.UNKNOWN_ROUTE, missing));
     }
 
-    private static <T> int position(List<T> list, Predicate<T> isWanted, Reason reason, String missing) {
+    private static <T> int position(List<T> list, Predicate<T> isWanted, Supplier<RefusedException> missing) {
         for (int i = 0; i < list.size(); i++) {
             if (isWanted.test(list.get(i))) {
                 return i;
             }
         }
-        throw new RefusedException(reason, missing);
+        throw missing.get();
     }
 
     private static Proxy regrouped(Proxy proxy, Optional<Source> source, UnaryOperator<Group> change) {

@@ -40,6 +40,7 @@ public final class KeepalivedFile {
         KeepalivedReader.Unexpanded file = KeepalivedReader.unexpanded(path);
         for (List<String> words : file.lines()) {
             isUnderstood &= words.stream().noneMatch(word -> word.matches("[@~].*|.*\\$.*"));
+            isUnderstood &= words.size() <= 2 || !words.getFirst().matches("include[rmwba]?");
             followsWeir |= words.stream().anyMatch(word -> word.contains("/weir-vips "));
             tracksReadiness |= READINESS.matcher(String.join(" ", words)).find();
         }

@@ -111,6 +111,7 @@ class KnownParametersTest {
             delimiter = '|',
             value = {
                 "GET    | /api/v1/proxies/wbe                            | there is no proxy 'wbe'; the nearest known one is web",
+                "DELETE | /api/v1/proxies/wbe                            | there is no proxy 'wbe'; the nearest known one is web",
                 "GET    | /api/v1/connections?proxy=wbe                  | there is no proxy 'wbe'; the nearest known one is web",
                 "DELETE | /api/v1/drains/10.0.0.1:8080?proxy=wbe         | there is no proxy 'wbe'; the nearest known one is web",
                 "POST   | /api/v1/circuits/10.0.0.1:8080/open?proxy=wbe  | there is no proxy 'wbe'; the nearest known one is web",

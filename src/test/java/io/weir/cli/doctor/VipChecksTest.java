@@ -52,6 +52,7 @@ class VipChecksTest {
             192.0.2.80             | none   | 192.0.2.80 | WARNING weir knows no role .*
             ! 192.0.2.80           | BACKUP | 192.0.2.1  | PROBLEM the VIP 192.0.2.80 of web is missing .*
             192.0.2.8              | BACKUP | 10.0.0.1   | WARNING .* unless routers lead it .*
+            include my more.vips   | BACKUP | 192.0.2.1  | WARNING .* not followed here.*
             ${VIP}                 | BACKUP | 192.0.2.1  | WARNING .* not followed here.*
             """)
     void mismatches_between_file_role_and_addresses_are_reported(String line, String role, String held, String expected)
