@@ -245,10 +245,13 @@ final class FlowExchange {
 
     /**
      * Probes idle connections after a link was down, because some may have closed through the peer unnoticed. It waits
-     * until the peer has all flows, because the answers to the probes go to the peer if it has the VIP.
+     * until the peer has acknowledged all flows, because the answers to the probes go to the peer if it has the VIP. A
+     * peer without the flow would forward a server's answer untranslated, and the client would reset the connection.
      */
     private void probeAfterReconnect() {
-        if (reconnecting.removeIf(peer -> unheld(peer).isPresent())) {
+        if (reconnecting.removeIf(peer -> Optional.ofNullable(outgoing.get(peer))
+                .filter(OutgoingStream::isSyncAcknowledged)
+                .isPresent())) {
             own.probeIdle();
         }
     }

@@ -61,6 +61,9 @@ final class OutgoingStream {
     /** Frames that the peer has not acknowledged yet. */
     private final Deque<Sent> underway = new ArrayDeque<>();
 
+    /** The number of the frame that ended the initial sync. */
+    private int syncEnd;
+
     private int underwayBytes;
     private BitSet walkedBuckets = new BitSet();
     private BitSet requested = new BitSet();
@@ -114,6 +117,11 @@ final class OutgoingStream {
     /** Whether all flows have been sent; some may not be acknowledged yet. */
     boolean hasSentAll() {
         return state == State.LIVE || state == State.REPAIRING;
+    }
+
+    /** Whether the peer has acknowledged the whole initial sync, and so has stored its flows. */
+    boolean isSyncAcknowledged() {
+        return hasSentAll() && (underway.isEmpty() || underway.getFirst().number() - syncEnd > 0);
     }
 
     /** The number of flows whose kind this peer does not support. */
@@ -204,6 +212,9 @@ final class OutgoingStream {
     void end(long now) {
         flush(now);
         enqueue(new FlowFrame.End(head(now), own.digest()), now);
+        if (state == State.SYNCING) {
+            syncEnd = number;
+        }
         if (isSyncing()) {
             state = State.LIVE;
             lastSum = now;

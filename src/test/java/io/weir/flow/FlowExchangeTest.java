@@ -39,6 +39,21 @@ class FlowExchangeTest {
     }
 
     @Test
+    void idle_flows_are_probed_only_after_a_new_peer_has_stored_them() {
+        nodes.run(Duration.ofSeconds(1));
+        nodes.carry(one, 100);
+        long before = one.tables.probeRequests;
+
+        SideBySide.Node late = nodes.add("lb-3");
+        for (int step = 0; step < 10_000 && one.tables.probeRequests == before; step++) {
+            nodes.step();
+        }
+
+        assertThat((long) one.tables.probeRequests).isEqualTo(before + 1);
+        assertThat(late.tables.shadows).hasSize(100);
+    }
+
+    @Test
     void flows_that_change_during_the_walk_end_up_in_their_final_state() {
         IntStream.range(0, 20_000).forEach(one::open);
         SideBySide.Node late = nodes.add("lb-3");
