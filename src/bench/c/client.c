@@ -10,7 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define PATIENCE 5.0 /* the timeout in seconds, after which a handshake counts as failed */
+#define HANDSHAKE_TIMEOUT 5.0 /* the timeout in seconds, after which a handshake counts as failed */
 #define SAMPLES (1 << 20)
 
 static enum kind kind;
@@ -132,7 +132,7 @@ static void measure(int connections, double seconds)
 	run(0, now() + seconds / 5);
 	printf("{\"seconds\": %f, \"machineSeconds\": %f, \"handshakes\": %ld, \"bytes\": %ld, ", now() - began,
 	       machine_seconds() - worked, handshakes, bytes);
-	run(0, now() + PATIENCE);
+	run(0, now() + HANDSHAKE_TIMEOUT);
 	samples = handshakes < SAMPLES ? handshakes : SAMPLES;
 	qsort(durations, samples, sizeof(*durations), compare);
 	printf("\"broken\": %ld, \"medianMillis\": %f, \"slowMillis\": %f}\n", broken + underway,
@@ -151,7 +151,7 @@ int main(int count, char **arguments)
 	flights_load();
 	/* The first handshake is not measured: it resolves the neighbours and obtains the session. */
 	begin();
-	run(0, now() + PATIENCE);
+	run(0, now() + HANDSHAKE_TIMEOUT);
 	require(handshakes == 1, "complete a first handshake");
 	measure(atoi(arguments[5]), atoi(arguments[6]) / 1e3);
 	return 0;

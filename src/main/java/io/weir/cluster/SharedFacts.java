@@ -60,7 +60,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
                 settings.sync(),
                 settings.gossip().pushPull(),
                 new MembershipNetwork(),
-                new EngineFactListener(self, this::nameOf, news -> engine.accept(news), () -> checks),
+                new EngineFactListener(self, this::nameOf, update -> engine.accept(update), () -> checks),
                 new Random(),
                 readClock());
     }

@@ -27,8 +27,8 @@ public final class Subscription<E> implements AutoCloseable {
         this.end = end;
     }
 
-    void offer(E news) {
-        if (!closed && !waiting.offer(news)) {
+    void offer(E event) {
+        if (!closed && !waiting.offer(event)) {
             lost.incrementAndGet();
         }
     }

@@ -22,14 +22,14 @@ public final class Decisions {
     /** The results of this node's own checks. A failure for lack of a local route or link counts as no result. */
     public static List<Decision> of(Event.HealthChanged changed) {
         List<Decision> decisions = new ArrayList<>();
-        changed.targets().forEach((target, news) -> {
-            if (news.isEmpty() || news.get().isLocalFault()) {
+        changed.targets().forEach((target, result) -> {
+            if (result.isEmpty() || result.get().isLocalFault()) {
                 decisions.add(new Decision.Unchecked(target));
-            } else if (news.get().status() != HealthTrack.Status.UNKNOWN) {
+            } else if (result.get().status() != HealthTrack.Status.UNKNOWN) {
                 decisions.add(new Decision.Checked(
                         target,
-                        news.get().status() == HealthTrack.Status.HEALTHY,
-                        news.get().error()));
+                        result.get().status() == HealthTrack.Status.HEALTHY,
+                        result.get().error()));
             }
         });
         return decisions;

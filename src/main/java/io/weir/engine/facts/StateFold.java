@@ -61,7 +61,7 @@ public final class StateFold {
             case Event.ClearRateLimits _ -> limited(state, limits -> RateLimits.NONE);
 
             case Event.Restored restored -> State.of(restored, state.observed());
-            case ClusterUpdate news -> PeerFold.folded(state, news, now);
+            case ClusterUpdate update -> PeerFold.folded(state, update, now);
             case Event.ForceHealth force -> state.with(TargetFold.forced(state, force));
             case Event.StartDrain start -> TargetFold.drained(state, start, now);
             case Event.Undrain undrain -> state.with(TargetFold.undrained(state, undrain, now));
@@ -154,12 +154,18 @@ public final class StateFold {
 
     private static int position(Proxy proxy, Source source) {
         String missing = "proxy '" + proxy.name() + "' has no route for " + source.text();
-        return position(proxy.sourceRoutes(), route -> route.source().equals(source), () -> new RefusedException(Reason.UNKNOWN_ROUTE, missing));
+        return position(
+                proxy.sourceRoutes(),
+                route -> route.source().equals(source),
+                () -> new RefusedException(Reason.UNKNOWN_ROUTE, missing));
     }
 
     private static int position(Proxy proxy, String hostname) {
         String missing = "proxy '" + proxy.name() + "' has no SNI route for " + hostname;
-        return position(proxy.sniRoutes(), route -> route.hostname().equals(hostname), () -> new RefusedException(Reason.UNKNOWN_ROUTE, missing));
+        return position(
+                proxy.sniRoutes(),
+                route -> route.hostname().equals(hostname),
+                () -> new RefusedException(Reason.UNKNOWN_ROUTE, missing));
     }
 
     private static <T> int position(List<T> list, Predicate<T> isWanted, Supplier<RefusedException> missing) {
