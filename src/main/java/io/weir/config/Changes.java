@@ -21,8 +21,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists the values that differ between two configurations, by their keys in the file. Proxies, routes and targets are
- * matched by name, not by position, so an insertion is one change and a reordering is none.
+ * Lists the values that differ between two configurations. Proxies, routes and targets are matched by name, not by
+ * position, so inserting an item counts as one change and reordering items counts as no change.
  */
 public final class Changes {
 
@@ -102,8 +102,8 @@ public final class Changes {
         if (before instanceof Map<?, ?> old && after instanceof Map<?, ?> current) {
             both(old, current).forEach(key -> compare(Paths.key(path, key), old.get(key), current.get(key)));
         } else if (path.endsWith(".sni-routes") && (before == null || after == null)) {
-            // If a whole list of SNI routes is added or removed, report each route, because one line would be
-            // truncated. A list of source routes stays one change, because API callers rely on the path of that change.
+            // Report an added or removed list of SNI routes route by route, because a single line would be truncated. A
+            // list of source routes is still reported as one change, because API clients rely on its path.
             compare(path, before == null ? List.of() : before, after == null ? List.of() : after);
         } else if (before instanceof List<?> earlier
                 && after instanceof List<?> later
@@ -120,7 +120,7 @@ public final class Changes {
         }
     }
 
-    /** The keys of both maps, in the order of the later map. */
+    /** Returns the union of the keys of two maps, starting with the keys of {@code after}. */
     private static Set<String> both(Map<?, ?> before, Map<?, ?> after) {
         Set<String> keys = new LinkedHashSet<>();
         after.keySet().forEach(key -> keys.add(String.valueOf(key)));
@@ -155,7 +155,7 @@ public final class Changes {
                 .map(written -> Secrets.PATHS.contains(path) ? "***" : ConfigText.line(shown(path, written)));
     }
 
-    /** Hides the arguments of programs, because changes are logged and shown to callers with the read-only key. */
+    /** Masks the arguments of external commands, because changes are logged and shown to read-only API clients. */
     private static Object shown(String path, Object value) {
         return switch (value) {
             case Map<?, ?> commands when path.equals(Secrets.COMMANDS) -> Secrets.withoutArguments(commands);
@@ -165,8 +165,8 @@ public final class Changes {
     }
 
     /**
-     * Whether the setting has an effect. Admin API or cluster settings have none, and need no restart, if that feature
-     * is disabled in both configurations.
+     * Returns false for an admin API or cluster setting if that feature is disabled in both configurations. Changing
+     * such a setting needs no restart.
      */
     private boolean isInEffect(String path) {
         return (hasAdmin || !path.startsWith(ADMIN + ".")) && (hasCluster || !path.startsWith(CLUSTER + "."));

@@ -11,7 +11,7 @@ import io.weir.config.edn.ConfigFinding;
  */
 public record ConfigError(String path, int line, String message) {
 
-    /** One line, as compilers write it: {@code config.edn:12: path: message}. */
+    /** Formats the error like a compiler message: {@code config.edn:12: path: message}. */
     public String render(String fileName) {
         return new ConfigFinding(path, line, message).render(fileName);
     }

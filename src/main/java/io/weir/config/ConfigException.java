@@ -12,10 +12,6 @@ public final class ConfigException extends RuntimeException {
     private final transient List<ConfigError> errors;
     private final String fileName;
 
-    /**
-     * @param fileName the prefix of each error; empty if there is no file
-     * @param errors at least one
-     */
     public ConfigException(String fileName, List<ConfigError> errors) {
         super(errors.stream().map(error -> error.render(fileName)).collect(Collectors.joining("\n")));
         this.fileName = fileName;
@@ -30,7 +26,6 @@ public final class ConfigException extends RuntimeException {
                         .toList());
     }
 
-    /** The errors, in the order of the file. */
     public List<ConfigError> errors() {
         return errors;
     }
@@ -39,7 +34,7 @@ public final class ConfigException extends RuntimeException {
         return fileName;
     }
 
-    /** The errors, one per line. The exception's message has the same lines. */
+    /** Returns one line of text for each error. */
     public List<String> lines() {
         return errors.stream().map(error -> error.render(fileName)).toList();
     }

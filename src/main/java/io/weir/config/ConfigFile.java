@@ -54,7 +54,6 @@ public final class ConfigFile {
     private final Desired desired;
     private final Lines lines;
 
-    /** The file; empty if the text was not read from a file. */
     private final Optional<Path> path;
 
     private ConfigFile(String name, Desired desired, Lines lines, Optional<Path> path) {
@@ -64,20 +63,17 @@ public final class ConfigFile {
         this.path = path;
     }
 
-    /**
-     * Reads a file.
-     *
-     * @throws ConfigException with all errors, also if the file cannot be read
-     */
+    /** Parses a configuration file. Throws {@link ConfigException} if the file is unreadable or invalid. */
     public static Desired load(Path file) {
         return read(file).desired();
     }
 
     /**
-     * Reads a running configuration that {@link ConfigText} wrote. That text spells out all defaults, so it may exceed
-     * the usual size limits. Prefix files are not read: their lists keep only the stored checksums.
+     * Parses the copy of its configuration that a running node has saved. The copy includes all default values, so it
+     * may exceed the usual size limits. The files of :allow and :deny lists are not read; only their checksums are
+     * kept.
      *
-     * @throws ConfigException with all errors, also if the file cannot be read
+     * @throws ConfigException if the file is unreadable or invalid
      */
     public static Desired loadWritten(Path file) {
         String text = text(file, (int) Math.min(Heap.LIMIT / 8, 1 << 30));
@@ -85,32 +81,23 @@ public final class ConfigFile {
                 .desired();
     }
 
-    /**
-     * Reads the text of a configuration.
-     *
-     * @param fileName the file's name in errors
-     * @throws ConfigException with all errors
-     */
+    /** Parses a configuration. Throws a {@link ConfigException} that lists all errors if the text is invalid. */
     public static Desired parse(String text, String fileName) {
         return read(text, fileName).desired();
     }
 
-    /** Like {@link #load}, and keeps the line numbers. */
+    /** Parses a configuration file, and keeps the line numbers for later error messages. */
     public static ConfigFile read(Path file) {
         ConfigFile read = read(text(file), file.toString());
         return new ConfigFile(read.name, read.desired, read.lines, Optional.of(file));
     }
 
-    /**
-     * The text of a file, in whichever encoding it was saved.
-     *
-     * @throws ConfigException if it cannot be read
-     */
+    /** Reads a text file in UTF-8 or UTF-16. Throws {@link ConfigException} if the file is unreadable. */
     public static String text(Path file) {
         return text(file, MAX_BYTES);
     }
 
-    /** Reads a saved revision. The size limit is doubled, because a revision embeds its :allow and :deny lists. */
+    /** Reads a saved configuration revision. It embeds its :allow and :deny files, so the size limit is doubled. */
     public static String revisionText(Path file) {
         return text(file, 2 * MAX_BYTES);
     }
@@ -138,17 +125,17 @@ public final class ConfigFile {
         return new ConfigException(file.toString(), List.of(new ConfigError("", line, message)));
     }
 
-    /** The file; empty if the text was not read from a file. */
+    /** Returns the path of the configuration file; empty if the text was not read from a file. */
     public Optional<Path> path() {
         return path;
     }
 
-    /** Like {@link #parse}, and keeps the line numbers. */
+    /** Parses a configuration, and keeps the line numbers for later error messages. */
     public static ConfigFile read(String text, String fileName) {
         Edn document = document(text, fileName, Heap.MAX_VALUES);
         try {
             return read(document, fileName);
-        } catch (ConfigException wrong) { // JSON such as {"a":null} parses as EDN, so check for it here too
+        } catch (ConfigException wrong) { // some JSON, such as {"a":null}, is also valid EDN syntax
             throw OtherFormat.in(text)
                     .or(() -> Lines.openString(document).map(line -> new ConfigFinding("", line, SyntaxHints.QUOTE)))
                     .map(error -> ConfigException.of(fileName, List.of(error)))
@@ -167,7 +154,6 @@ public final class ConfigFile {
         }
     }
 
-    /** @param fileName the prefix of errors; empty if there is no file */
     static ConfigFile read(Edn document, String fileName) {
         Lines lines = Lines.of(document);
         ConfigFindings findings = new ConfigFindings();
@@ -252,7 +238,7 @@ public final class ConfigFile {
                 .toList();
     }
 
-    /** The host names of targets and of source routes, by path. */
+    /** Returns the host names in targets and source routes, keyed by their path in the configuration. */
     public Map<String, String> hosts() {
         Map<String, String> hosts = new TreeMap<>();
         for (int i = 0; i < desired.proxies().size(); i++) {

@@ -36,7 +36,7 @@ public final class ConfigParts {
         return ConfigFile.read(PlainTree.edn(tree), "");
     }
 
-    /** Reads one item of {@code :proxies}. The settings provide the defaults. */
+    /** Parses one item of {@code :proxies}, taking default values from {@code settings}. */
     public static Proxy proxy(Object tree, Settings settings) {
         return read(tree, ProxyKeys.under(settings));
     }
@@ -75,7 +75,7 @@ public final class ConfigParts {
         return read(text, RouteKeys.SOURCE);
     }
 
-    /** The name of an SNI route, normalised. */
+    /** Parses and normalizes the server name of an SNI route. */
     public static String sniHostname(String text) {
         return read(text, RouteKeys.HOSTNAME);
     }

@@ -17,7 +17,7 @@ public final class ConfigText {
 
     private ConfigText() {}
 
-    /** The whole file, secrets included. */
+    /** Formats a complete configuration file, including its secrets. */
     public static String of(Desired desired) {
         ConfigText written = new ConfigText();
         written.print(ConfigTree.of(desired), 0);
@@ -36,7 +36,7 @@ public final class ConfigText {
         return written.text.toString();
     }
 
-    /** A value of {@link ConfigTree}, on one line. */
+    /** Formats a {@link ConfigTree} value on one line. */
     static String line(Object value) {
         ConfigText written = new ConfigText();
         written.flat(value, Integer.MAX_VALUE);
@@ -59,8 +59,8 @@ public final class ConfigText {
     }
 
     /**
-     * Prints on one line, but stops once the text is longer than {@code end}, so that testing whether a value fits is
-     * cheap.
+     * Prints a value on one line. Stops early once the output is longer than {@code end}, because the caller then knows
+     * that the value does not fit.
      */
     private void flat(Object value, int end) {
         switch (value) {

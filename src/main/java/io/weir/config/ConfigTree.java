@@ -30,22 +30,18 @@ public final class ConfigTree {
         return tree;
     }
 
-    /** One item of {@code :proxies}. */
     public static Map<String, Object> of(Proxy proxy) {
         return ProxyKeys.STRUCTURE.write(proxy);
     }
 
-    /** One item of {@code :source-routes}. */
     public static Map<String, Object> of(SourceRoute route) {
         return RouteKeys.SOURCE_ROUTE.write(route);
     }
 
-    /** One item of {@code :sni-routes}. */
     public static Map<String, Object> of(SniRoute route) {
         return RouteKeys.SNI_ROUTE.write(route);
     }
 
-    /** The vector of a group's targets. */
     public static List<Map<String, Object>> of(Group group) {
         return GroupKind.ANY.write(group);
     }

@@ -13,29 +13,26 @@ import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/** Reads a configuration file that has errors, even syntax errors, far enough for the command line to find its node. */
+/** Extracts the pin path and admin API settings from an invalid file, so the CLI can still reach the running node. */
 public final class DamagedFile {
 
-    /** A comment, a string, the discard marker #_, a bracket, or a word. A string must end on its line. */
+    /** Matches one EDN token: a comment, a single-line string, the discard marker #_, a bracket or a word. */
     private static final Pattern TOKEN =
             Pattern.compile(";.*|\"(?:[^\"\\\\\\n]++|\\\\.)*+\"|#_|[\\[\\]{}()]|[^\\s,\\[\\]{}()\";]+");
 
     /**
-     * The admin API's settings, in the order in which they are tried. The API keys precede :bind, because a public
-     * address is only valid with an API key.
+     * The keys of {@code :admin-api}, in the order in which they are validated. {@code :bind} comes last, because a
+     * public bind address is valid only if an API key is already set.
      */
     private static final List<String> ADMIN_KEYS =
             List.of(":port", ":api-key", ":api-key-file", ":read-only-key-file", ":tls", ":bind");
 
     private DamagedFile() {}
 
-    /**
-     * Returns the node's location from the valid values of {@code :pin-path} and {@code :admin-api}. Empty if the file
-     * cannot be read.
-     */
+    /** Returns the valid values of {@code :pin-path} and {@code :admin-api}; empty if the file is unreadable. */
     public static Optional<NodeLocation> location(Path file) {
         if (!Files.isRegularFile(file)) {
-            return Optional.empty(); // only regular files are read again, because a pipe can be read only once
+            return Optional.empty(); // the file was already read once, and a pipe cannot be read again
         }
         try (InputStream stream = Files.newInputStream(file)) {
             return Optional.of(location(SavedText.decodeLeniently(stream.readNBytes(ConfigFile.MAX_BYTES))));

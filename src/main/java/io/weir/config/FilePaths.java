@@ -22,7 +22,9 @@ public final class FilePaths {
 
     private FilePaths() {}
 
-    /** Returns an error for each file path or command that {@code wanted} changes. A default path is no change. */
+    /**
+     * Returns an error for each file path or command that {@code wanted} changes, unless it is reset to its default.
+     */
     public static Map<String, String> moved(Desired running, Desired wanted) {
         Map<String, Path> present = of(running.settings());
         Map<String, String> wrong = new LinkedHashMap<>();
@@ -44,7 +46,7 @@ public final class FilePaths {
         return wrong;
     }
 
-    /** All file paths, by setting. They are found by their type, so that new settings are covered automatically. */
+    /** Returns the value of every setting of type {@link Path}, keyed by the name of the setting. */
     static Map<String, Path> of(Settings settings) {
         Map<String, Path> found = new LinkedHashMap<>();
         collect(SETTINGS, SettingsKeys.STRUCTURE, settings, found);

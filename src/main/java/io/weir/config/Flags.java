@@ -18,13 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/**
- * A configuration with one proxy, given by command line options.
- *
- * @param interfaces {@code --interface}, at least one
- * @param port {@code --port}
- * @param target {@code --target}, an address with a port
- */
+/** The command-line options {@code --interface}, {@code --port} and {@code --target}, which define one proxy. */
 public record Flags(List<String> interfaces, int port, String target) {
 
     public static final String PROXY = "default";
@@ -33,11 +27,7 @@ public record Flags(List<String> interfaces, int port, String target) {
         interfaces = List.copyOf(interfaces);
     }
 
-    /**
-     * The configuration.
-     *
-     * @throws ConfigException with all errors; their paths are the names of the options
-     */
+    /** Builds the configuration. Throws a {@link ConfigException} that names each invalid option. */
     public Desired desired() {
         ConfigFindings findings = new ConfigFindings();
         if (interfaces.isEmpty()) {

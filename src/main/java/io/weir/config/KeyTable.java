@@ -41,14 +41,14 @@ public final class KeyTable {
     }
 
     /**
-     * The row of one key. Values and other keys are in backticks.
+     * A table row that describes one configuration key, in Markdown.
      *
-     * @param key the key, preceded by those of the enclosing maps, as in {@code :listen :port}
-     * @param missing the default or the meaning of a missing key, followed by the range
+     * @param key the key with the keys of its enclosing maps, as in {@code :listen :port}
+     * @param missing the text of the "default" column: what applies if the key is missing, and the allowed range
      */
     public record Row(String key, String meaning, String missing) {}
 
-    /** The rows of each table, in the order in which the keys are written. */
+    /** Returns the rows of each table, keyed by the table's heading. */
     public static Map<String, List<Row>> all() {
         Map<String, List<Row>> all = new LinkedHashMap<>();
         TABLES.forEach(

@@ -17,15 +17,15 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * A canonical text of the served configuration, which nodes compare with each other. It omits what may differ between
- * nodes: order, interface names and, with BGP, source addresses. It also omits defaults, so that a version with
- * additional keys produces the same text.
+ * Formats a configuration canonically, so that cluster nodes can check that they run the same one. The text omits
+ * details that may differ between nodes: the order of items, interface names and, with BGP, source addresses. It also
+ * omits default values, so that a newer version with more keys produces the same text.
  */
 public final class ServedText {
 
     private ServedText() {}
 
-    /** Returns the text in pieces. Secrets appear only as fingerprints. */
+    /** Returns the canonical text as a stream of parts. Each secret is replaced by its fingerprint. */
     public static Stream<String> of(Desired desired, UnaryOperator<String> fingerprint) {
         Settings settings = desired.settings();
         Map<String, Object> common = ShortTree.of(settings, SharedText::isCommon);
@@ -61,11 +61,7 @@ public final class ServedText {
         return value instanceof Map<?, ?> ? tree : value;
     }
 
-    /**
-     * Lists the differences between two such texts.
-     *
-     * @throws ConfigException if a text is malformed
-     */
+    /** Compares the canonical texts of two nodes. Throws {@link ConfigException} if either text is malformed. */
     public static List<Change> between(String here, String there) {
         return Changes.betweenParts(parts(here), parts(there));
     }

@@ -26,12 +26,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The part of a configuration that the cluster shares as revisions: the proxies and the common settings. All other
- * settings are local to each node.
+ * Splits a configuration into a shared part and a local part. The shared part (the proxies and the {@link #COMMON}
+ * settings) is replicated to all cluster nodes. Each version of it is called a revision.
  */
 public final class SharedText {
 
-    /** The settings that revisions share. A setting that is not listed here is local. */
+    /** The settings that are replicated to all cluster nodes. All other settings are local to each node. */
     private static final Set<String> COMMON = Set.of(
             "connection-timeout-sec",
             "udp-timeout-sec",
@@ -56,17 +56,17 @@ public final class SharedText {
         return COMMON.contains(key);
     }
 
-    /** The shared part of a valid file. */
+    /** Removes the node-local settings from the text of a valid configuration file. */
     public static String of(String file) {
         return without(file, false, key -> !isCommon(key));
     }
 
-    /** The local part of a valid file. */
+    /** Removes the proxies and the cluster-wide settings from the text of a valid configuration file. */
     static String own(String file) {
         return without(file, true, SharedText::isCommon);
     }
 
-    /** The shared part of a configuration that was not read from a text. */
+    /** Formats the proxies and the cluster-wide settings of a configuration as EDN. */
     public static String of(Desired desired) {
         return TextPatch.rewrite("", tree(desired));
     }
@@ -83,20 +83,19 @@ public final class SharedText {
     }
 
     /**
-     * Parses a revision and combines it with this node's local settings.
+     * Parses the cluster-wide part of a configuration, and combines it with this node's local settings.
      *
-     * @param own the node's settings; the text may repeat local ones, but not change them
-     * @param lists the only directory from which prefix files are read, because the text is from a peer or API caller
-     * @throws ConfigException with all errors
+     * @param own this node's settings; the text may repeat a local setting, but not change it
+     * @param lists the only directory from which the text may load prefix files, since it comes from a remote sender
+     * @throws ConfigException if the text is invalid
      */
     public static ConfigFile read(String text, String name, Settings own, Optional<Path> lists) {
         return read(text, name, own, lists, Map.of());
     }
 
     /**
-     * Parses a shared text. Each prefix list comes from the text, or else from {@code known}, or else from its file.
-     *
-     * @param known the lists that the node has already loaded, by file
+     * Parses the cluster-wide part of a configuration. The content of each :allow or :deny file is taken from the copy
+     * embedded in the text, or else from {@code known} (the files already loaded), or else from disk.
      */
     public static ConfigFile read(
             String text, String name, Settings own, Optional<Path> lists, Map<Path, Prefixes> known) {
@@ -133,13 +132,13 @@ public final class SharedText {
                 .orElseGet(() -> PrefixFiles.read(file));
     }
 
-    /** Whether a revision may make the node read a file. */
+    /** Whether a file is inside {@code lists}, the only directory that a remote configuration may refer to. */
     public static boolean mayRead(String file, Optional<Path> lists) {
         return !file.contains("..")
                 && lists.filter(directory -> file.startsWith(directory + "/")).isPresent();
     }
 
-    /** Returns an error, by path, for each local setting that {@code wanted} changes. */
+    /** Returns an error for each node-local setting that differs between {@code own} and {@code wanted}. */
     public static Map<String, String> ownChanges(Settings own, Settings wanted) {
         Map<String, String> wrong = new LinkedHashMap<>();
         Changes.between(new Desired(List.of(), own), new Desired(List.of(), wanted)).stream()
@@ -186,16 +185,14 @@ public final class SharedText {
         }
     }
 
-    /** Whether two configurations would be the same revision. */
+    /** Whether two configurations have the same proxies and cluster-wide settings. */
     public static boolean isSame(Desired one, Desired other) {
         return TextPatch.written(tree(one)).equals(TextPatch.written(tree(other)));
     }
 
     /**
-     * Returns the text for a changed configuration. The text is patched in place if the result parses to {@code after},
-     * and is otherwise rewritten.
-     *
-     * @param reader parses a text
+     * Updates a configuration text from {@code before} to {@code after}. The text is edited in place to keep its
+     * layout. If {@code reader} does not parse the result as {@code after}, the whole text is regenerated instead.
      */
     public static String changed(String text, Desired before, Desired after, Function<String, Desired> reader) {
         String patched = TextPatch.apply(text, tree(before), tree(after));
@@ -204,7 +201,7 @@ public final class SharedText {
                 return patched;
             }
         } catch (ConfigException wrong) {
-            // Fall back to rewriting. If the change itself is invalid, parsing the rewritten text reports that again.
+            // Regenerate the text below. If the new configuration is invalid, the caller finds out when parsing it.
         }
         return TextPatch.rewrite(text, tree(after));
     }
@@ -217,8 +214,8 @@ public final class SharedText {
     }
 
     /**
-     * Derives a new peer's file from this node's file. It omits host-specific values, and also the shared part, which
-     * the peer receives as a revision.
+     * Derives the configuration file for a new cluster peer from this node's file. Host-specific values are removed. So
+     * are the proxies and the cluster-wide settings, which the peer receives from the cluster.
      */
     public static String forPeer(String file, Settings settings, Cluster.Seed self, Path keyring) {
         Map<String, Object> before = ShortTree.of(settings, "cluster"::equals);

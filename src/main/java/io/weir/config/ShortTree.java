@@ -12,7 +12,7 @@ import java.util.Objects;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** A {@link ConfigTree} as a person would write it: without the keys that have their default. */
+/** Builds a {@link ConfigTree} that omits every key whose value is the default. */
 final class ShortTree {
 
     private static final int EQUAL_WEIGHT = 100;
@@ -36,7 +36,6 @@ final class ShortTree {
         return map(shortened(without(tree, defaults)));
     }
 
-    /** @param keys selects the settings to include */
     static Map<String, Object> of(Settings settings, Predicate<String> keys) {
         Map<String, Object> tree = without(SettingsKeys.STRUCTURE.write(settings), SETTINGS);
         tree.keySet().removeIf(keys.negate());

@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The content of a prefix file, as one line of the text that names the file:
+ * A copy of an :allow or :deny file, embedded in a configuration text as one line:
  *
  * <pre>;; weir-list 1 FILE NODE TIME CHECKSUM DATA</pre>
  *
@@ -35,7 +35,7 @@ import java.util.stream.Stream;
  *
  * @param node the node that read the file; empty if unknown
  * @param readAt when the file was read, in milliseconds since 1970; 0 if unknown
- * @param data Base64 of the prefixes. Each is a byte with its length (plus 33 for IPv6) and the address bytes within that length.
+ * @param data the prefixes in Base64, each as a length byte (plus 33 for IPv6) followed by the significant address bytes
  */
 public record StoredList(Path file, String node, long readAt, long checksum, String data) {
 
@@ -43,7 +43,7 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
     private static final Pattern LINE = Pattern.compile("^\\h*+;; weir-list [0-9]+ .*\\R?", Pattern.MULTILINE);
     private static final int IPV6 = 33;
 
-    /** Omits the node and the time, so that all nodes with the same file produce the same line. */
+    /** Encodes a prefix list without a node name or timestamp, so that every node produces the same line. */
     public static StoredList of(Prefixes list) {
         return of(list, "", 0);
     }
@@ -58,11 +58,7 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
         return new StoredList(list.file().orElseThrow(), node, readAt, list.checksum(), data);
     }
 
-    /**
-     * Decodes the prefixes.
-     *
-     * @throws IllegalArgumentException if the data is damaged
-     */
+    /** Decodes the prefixes. Throws {@link IllegalArgumentException} if the data is corrupt. */
     public Prefixes prefixes() {
         try {
             List<Cidr> all = new ArrayList<>();
@@ -89,10 +85,9 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
     }
 
     /**
-     * Extracts the prefix lists embedded in a configuration text, by file.
+     * Extracts the prefix lists that are embedded in a configuration text, keyed by their file names.
      *
-     * @param name the text's name in error messages
-     * @throws ConfigException if a line is malformed or of a later format
+     * @throws ConfigException if an embedded list is malformed or was written by a newer version
      */
     public static Map<Path, StoredList> in(String text, String name) {
         Map<Path, StoredList> lists = new TreeMap<>();
@@ -125,12 +120,12 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
                 words.length > 4 ? words[4] : "");
     }
 
-    /** Removes the stored lists from a text. */
+    /** Removes the embedded prefix lists from a configuration text. */
     public static String strip(String text) {
         return LINE.matcher(text).replaceAll("");
     }
 
-    /** Replaces the stored lists of a text with the given ones, which are appended. */
+    /** Removes the embedded prefix lists from a configuration text, and appends {@code lists} instead. */
     public static String attach(String text, Collection<StoredList> lists) {
         String plain = strip(text);
         return plain
@@ -154,7 +149,7 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
                 + "\n";
     }
 
-    /** The lists of a configuration that come from files, by file. */
+    /** Returns the :allow and :deny lists that were loaded from files, keyed by file name. */
     public static Map<Path, Prefixes> usedBy(Desired desired) {
         Map<Path, Prefixes> lists = new TreeMap<>();
         desired.proxies().stream()

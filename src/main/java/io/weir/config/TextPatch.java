@@ -90,7 +90,7 @@ final class TextPatch {
 
     private void changeList(Span span, List<?> before, List<?> after) {
         List<Span> items = span.isVector() ? span.items() : List.of(span);
-        // Either all targets of a group have a weight, or none has.
+        // If the existing targets have explicit weights, new targets need them too: a group cannot mix both forms.
         boolean hasWeights = items.stream().anyMatch(item -> item.find("weight").isPresent());
         Map<String, Object> wanted = new LinkedHashMap<>();
         after.forEach(item -> wanted.put(name(item), hasWeights ? weighted(item) : item));
@@ -184,8 +184,8 @@ final class TextPatch {
     }
 
     /**
-     * Converts a tree to its short form: a target with only an address and a port becomes a string, and prefix lists
-     * lose their checksums.
+     * Shortens a tree for output: a target that has only an address and a port becomes a string, and the checksums of
+     * prefix lists are removed.
      */
     static Object written(Object value) {
         if (value instanceof List<?> list) {

@@ -3,12 +3,11 @@ package io.weir.linux;
 import java.util.Map;
 
 /**
- * The name of a kernel errno, and its usual meaning when bpf(2) returns it.
+ * Describes a kernel error number and its usual meaning for bpf(2).
  *
- * @param number positive
- * @param name as in errno.h, or {@code errno 123}
- * @param category the kind of failure
- * @param advice what to do, or empty
+ * @param number the errno, as a positive number
+ * @param name the name from errno.h, or a text such as {@code errno 123} if the number is unknown
+ * @param advice how to fix the error; may be empty
  */
 public record Errno(int number, String name, Category category, String advice) {
 
@@ -68,7 +67,7 @@ public record Errno(int number, String name, Category category, String advice) {
             known(ENOBUFS, "ENOBUFS", Category.FULL, ""),
             known(524, "ENOTSUPP", Category.UNSUPPORTED, "the driver or the kernel lacks it"));
 
-    /** @param number positive or negative errno */
+    /** Looks up an errno, which may be given as a positive or negative number. */
     public static Errno of(int number) {
         int positive = Math.abs(number);
         return KNOWN.getOrDefault(positive, new Errno(positive, "errno " + positive, Category.OTHER, ""));

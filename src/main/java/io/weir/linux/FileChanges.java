@@ -40,7 +40,6 @@ public final class FileChanges implements AutoCloseable {
 
     private static final int RENAMED = MOVED_FROM | MOVED_TO | CREATE | DELETE;
 
-    /** The watch descriptor that means no watch. */
     private static final int NONE = -1;
 
     /** The size of struct inotify_event without the name. */
@@ -70,9 +69,9 @@ public final class FileChanges implements AutoCloseable {
 
     /**
      * Replaces the set of watched directories. A missing directory is skipped, so the caller must also watch its
-     * parent. Call it on the waiting thread.
+     * parent. Call this only from the thread that calls {@link #await}.
      *
-     * @param written the watched file; no changes are reported while a process writes to it
+     * @param written a file to watch for writes; no changes are reported while a process is writing to it
      */
     public void watch(Set<Path> wanted, Path written) {
         Map<Integer, Path> watched = new HashMap<>();
@@ -95,7 +94,7 @@ public final class FileChanges implements AutoCloseable {
         }
     }
 
-    /** @return the number of the watch; negative if the path does not exist */
+    /** Adds an inotify watch. Returns the watch descriptor, or a negative number if the path does not exist. */
     private int add(Path path, int mask) {
         try (Arena arena = Arena.ofConfined()) {
             return (int) ADD.callErrno(queue.number(), arena.allocateFrom(path.toString()), mask);
@@ -104,15 +103,15 @@ public final class FileChanges implements AutoCloseable {
 
     private void remove(int watch) {
         if (watch >= 0) {
-            REMOVE.callErrno(queue.number(), watch); // fails harmlessly if deleting the path has removed the watch
+            REMOVE.callErrno(queue.number(), watch); // may fail: the kernel removes the watch of a deleted path
         }
     }
 
     /**
      * Waits for changes, and returns all that have arrived. Keeps waiting while the watched file is being written.
      *
-     * @param again whether to return after the current write, even without a further change
-     * @return the changed entries; empty after {@link #close}
+     * @param again true to return as soon as no write is in progress, even if nothing has changed
+     * @return the changed directory entries; empty after {@link #close}
      */
     public Optional<Set<DirectoryEntry>> await(boolean again) {
         Set<DirectoryEntry> entries = new HashSet<>();
@@ -131,7 +130,7 @@ public final class FileChanges implements AutoCloseable {
         return Optional.of(entries);
     }
 
-    /** Whether more changes have arrived. Then the content that was just read may be incomplete. */
+    /** Whether more events are queued. If so, a file that the caller has just read may have been incomplete. */
     public boolean hasMore() {
         return poll.hasInput();
     }
@@ -142,7 +141,7 @@ public final class FileChanges implements AutoCloseable {
             int mask = events.get(JAVA_INT_UNALIGNED, at + 4);
             int length = events.get(JAVA_INT_UNALIGNED, at + 12);
             String name = length == 0 ? "" : events.asSlice(at + HEADER, length).getString(0);
-            if ((mask & OVERFLOW) != 0) { // anything may have changed
+            if ((mask & OVERFLOW) != 0) { // events were lost, so report every directory as changed
                 directories.values().forEach(directory -> entries.add(new DirectoryEntry(directory, "")));
             } else if (watch == file) {
                 writing = (mask & MODIFY) != 0;
@@ -167,20 +166,20 @@ public final class FileChanges implements AutoCloseable {
     }
 
     /**
-     * A regular file that was just created is reported when its writer closes it. Links and directories are complete
-     * when they appear.
+     * Whether a newly created entry may still be incomplete. A regular file is complete only when its writer closes it,
+     * whereas links and directories are complete at once.
      */
     private static boolean isBeingWritten(DirectoryEntry entry) {
         return Files.isRegularFile(entry.directory().resolve(entry.name()), LinkOption.NOFOLLOW_LINKS);
     }
 
-    /** Ends the wait. */
+    /** Wakes up the thread that is blocked in {@link #await}. */
     @Override
     public void close() {
         poll.end();
     }
 
-    /** The waiting thread calls this after its last wait. */
+    /** Closes the file descriptors. The thread that calls {@link #await} must call this when it is done. */
     public void release() {
         poll.release();
     }

@@ -24,7 +24,7 @@ public final class InterruptiblePoll {
     private volatile boolean ended;
     private boolean released;
 
-    /** @param input closed by {@link #release}, and also if this constructor fails */
+    /** Takes ownership of {@code input}, and closes it if this constructor fails. */
     public InterruptiblePoll(Descriptor input) {
         this.input = input;
         try {
@@ -35,11 +35,7 @@ public final class InterruptiblePoll {
         }
     }
 
-    /**
-     * Waits for input.
-     *
-     * @return true if there is input, or an error to read; false once the wait was ended
-     */
+    /** Waits until the descriptor has input or an error. Returns false if {@link #end} was called. */
     public boolean awaitInput() {
         if (ended) {
             return false; // the descriptors may already be closed
@@ -75,8 +71,8 @@ public final class InterruptiblePoll {
     }
 
     /**
-     * Ends the wait. {@link #release} closes the descriptors when no thread waits any more. A thread that input has
-     * just woken may already have closed them, so this method writes to the eventfd only before that.
+     * Wakes up the waiting thread by writing to the eventfd. That thread may already have been woken by input and have
+     * called {@link #release}. In that case the eventfd is closed, and the write is skipped.
      */
     public void end() {
         synchronized (releaseLock) {
@@ -90,7 +86,7 @@ public final class InterruptiblePoll {
         }
     }
 
-    /** The waiting thread calls this after its last wait. */
+    /** Closes the file descriptors. The thread that calls {@link #awaitInput} must call this when it is done. */
     public void release() {
         synchronized (releaseLock) {
             released = true;

@@ -11,7 +11,7 @@ public final class KernelException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 
-    /** The verifier writes the reason at the end of its output, before the statistics. */
+    /** How many final lines of the verifier log go into the message. The reason for a rejection is near the end. */
     private static final int LINES_IN_MESSAGE = 24;
 
     private static final Pattern FAILED_PROGRAM = Pattern.compile("prog '(\\w+)': BPF program load failed");
@@ -20,8 +20,8 @@ public final class KernelException extends RuntimeException {
     private final String log;
 
     /**
-     * @param operation the operation, as in "attach weir_xdp to eth0"
-     * @param errno positive or negative, 0 if there is none
+     * Creates an exception for an operation such as "attach weir_xdp to eth0". The errno's sign is ignored; 0 means
+     * none.
      */
     public KernelException(String operation, int errno) {
         this(operation, errno, "");
@@ -34,12 +34,12 @@ public final class KernelException extends RuntimeException {
         this.log = log;
     }
 
-    /** Positive, or 0. */
+    /** Returns the errno as a positive number, or 0 if there is none. */
     public int errno() {
         return errno;
     }
 
-    /** The name in errno.h. */
+    /** Returns the errno's symbolic name, such as EPERM. */
     public String errorName() {
         return Errno.of(errno).name();
     }
@@ -53,7 +53,7 @@ public final class KernelException extends RuntimeException {
         return log;
     }
 
-    /** The program that the kernel did not load, if that was the failure. */
+    /** Returns the name of the BPF program that failed to load; empty for any other failure. */
     public Optional<String> program() {
         return FAILED_PROGRAM.matcher(log).results().findFirst().map(found -> found.group(1));
     }

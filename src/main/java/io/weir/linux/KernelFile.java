@@ -14,7 +14,7 @@ public final class KernelFile {
 
     public static List<String> lines(String path) {
         try {
-            // Not readString: it starts by reading one byte, and a sysctl returns its value only to the first read.
+            // Files.readString would read one byte first, and a sysctl file returns data only on the first read.
             return Files.readAllLines(Path.of(path), StandardCharsets.ISO_8859_1);
         } catch (IOException absent) {
             return List.of();

@@ -20,7 +20,7 @@ public final class Libbpf {
 
     public static final SymbolLookup SYMBOLS = find();
 
-    /** Buffer for one message. libbpf logs line by line, and rarely a complete verifier log. */
+    /** The buffer size for one libbpf message. Most messages are one line, but one can be a whole verifier log. */
     private static final int LINE_BYTES = 1 << 20;
 
     private static final int LEVEL_INFO = 1;
@@ -47,7 +47,7 @@ public final class Libbpf {
     private static void catchLog() {
         try {
 
-            // A va_list is passed as a pointer on x86-64 (an array) and on arm64 (a struct of more than 16 bytes).
+            // The callback's third argument is a va_list, which both x86-64 and arm64 pass as a pointer.
             FunctionDescriptor signature = FunctionDescriptor.of(JAVA_INT, JAVA_INT, ADDRESS, ADDRESS);
             MethodHandle print = MethodHandles.lookup().findStatic(Libbpf.class, "print", signature.toMethodType());
             MemorySegment callback = Linker.nativeLinker().upcallStub(print, signature, Arena.global());
@@ -57,7 +57,7 @@ public final class Libbpf {
         }
     }
 
-    /** libbpf calls this for each message. An exception here would end the process. */
+    /** The log callback for libbpf. It must not throw, because an exception in an upcall terminates the JVM. */
     private static int print(int level, MemorySegment format, MemorySegment arguments) {
         StringBuilder messages = MESSAGES.get();
         if (messages == null || level > LEVEL_INFO) {

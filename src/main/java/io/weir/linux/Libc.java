@@ -72,8 +72,9 @@ public final class Libc {
     }
 
     /**
-     * Allocates memory without touching its pages; it is freed when the arena closes. Uses mmap, because after malloc
-     * frees such a large block, it retains up to twice that much freed memory (M_MMAP_THRESHOLD in mallopt(3)).
+     * Allocates memory without touching its pages. The memory is freed when the arena closes. This uses mmap instead of
+     * malloc: after freeing a large block, malloc keeps up to twice that much unused memory (M_MMAP_THRESHOLD in
+     * mallopt(3)).
      */
     public static MemorySegment allocate(long bytes, Arena arena) {
         return mmap(
@@ -125,7 +126,7 @@ public final class Libc {
         return new Descriptor((int) SOCKET.checkErrno(operation, family, type, protocol));
     }
 
-    /** Returns the family of an address of 4 or 16 bytes. */
+    /** Returns AF_INET for a 4-byte address, and AF_INET6 for a 16-byte address. */
     public static int family(byte[] address) {
         return address.length == 4 ? AF_INET : AF_INET6;
     }
@@ -151,7 +152,7 @@ public final class Libc {
         KILL.checkErrno("sending SIGHUP to process " + process, (int) process, SIGHUP);
     }
 
-    /** Whether a time service synchronizes the wall clock. A zeroed struct timex changes nothing (adjtimex(2)). */
+    /** Whether a time service such as NTP synchronizes the system clock. This is a read-only adjtimex(2) call. */
     public static boolean isClockSynchronised() {
         try (Arena arena = Arena.ofConfined()) {
             return (int) ADJTIMEX.checkErrno("reading the clock's state", arena.allocate(TIMEX_BYTES, 8)) != TIME_ERROR;

@@ -18,12 +18,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A function of a C library. A call takes about a microsecond, because the arguments are boxed. The few frequent calls
- * use {@link #hot} and {@code invokeExact} instead.
+ * Calls a function of a C library. A call takes about a microsecond, because the arguments are boxed. The few
+ * frequently called functions use {@link #hot} and {@code invokeExact} instead.
  *
- * <p>Java generates a dozen classes for each signature that it links, and forty signatures would take a fifth of the
- * start time. So all functions share one signature. On 64-bit Linux, each integer or pointer is passed in its own word,
- * also to variadic functions, and a function ignores extra words.
+ * <p>All functions share one native signature. Java generates a dozen classes for each signature, and forty signatures
+ * would take a fifth of the startup time. Sharing works because 64-bit Linux passes each integer or pointer in its own
+ * word, even to variadic functions, and a function ignores extra arguments.
  */
 @SuppressWarnings("restricted") // this package exists for native access
 public final class NativeFunction {
@@ -34,7 +34,9 @@ public final class NativeFunction {
 
     private static final int WORDS = 7;
 
-    /** The words are declared as pointers, so that Java keeps pointer arguments' memory alive during the call. */
+    /**
+     * The shared call handle. All arguments are declared as pointers, so Java keeps their memory alive during a call.
+     */
     private static final MethodHandle CALL = LINKER.downcallHandle(
             FunctionDescriptor.of(JAVA_LONG, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS),
             Linker.Option.captureCallState("errno"),
@@ -76,11 +78,7 @@ public final class NativeFunction {
         return LINKER.downcallHandle(address(Libbpf.SYMBOLS, name), FunctionDescriptor.of(JAVA_INT, arguments));
     }
 
-    /**
-     * Calls a libbpf function.
-     *
-     * @return 0 or more, or -errno
-     */
+    /** Calls a libbpf function, and returns its non-negative result or -errno. */
     public int call(Object... arguments) {
         return (int) invoke(arguments);
     }
@@ -120,11 +118,7 @@ public final class NativeFunction {
         }
     }
 
-    /**
-     * Calls a libc function.
-     *
-     * @return its result, or -errno
-     */
+    /** Calls a libc function, and returns its result or -errno. */
     public long callErrno(Object... arguments) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment state = arena.allocate(STATE);
@@ -178,7 +172,7 @@ public final class NativeFunction {
         return MemorySegment.ofAddress((int) argument);
     }
 
-    /** A downcall itself throws nothing. An exception here means that the function is declared wrongly. */
+    /** Wraps an exception from a native call. C code cannot throw, so the function's Java declaration must be wrong. */
     public static RuntimeException failed(String name, Throwable cause) {
         return new IllegalStateException("calling " + name, cause);
     }

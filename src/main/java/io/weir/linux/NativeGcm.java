@@ -12,13 +12,13 @@ import java.lang.foreign.SymbolLookup;
 import java.util.Optional;
 
 /**
- * AES-256-GCM with a nonce of 12 bytes and a tag of 16, by OpenSSL's libcrypto. Without its second compiler (C2), Java does not use
- * the processor's instructions for AES, and encrypts only 20 MB a second. Thread-safe.
+ * AES-256-GCM with a 12-byte nonce and a 16-byte tag, using OpenSSL's libcrypto. Java's own AES uses the CPU's AES
+ * instructions only with the C2 compiler, and otherwise encrypts just 20 MB/s. This class is thread-safe.
  */
 @SuppressWarnings("restricted") // this package exists for native access
 public final class NativeGcm {
 
-    /** Empty if the host lacks libcrypto. The library is loaded when this field is first read. */
+    /** The shared instance; empty if libcrypto is not installed. The first use of this field loads the library. */
     public static final Optional<NativeGcm> OF_THIS_HOST = load();
 
     private static final int TAG_BYTES = 16;

@@ -5,7 +5,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/** Runs work in another network namespace, on a new thread that enters the namespace and ends with the work. */
+/** Runs a task in another network namespace, on a new thread that exits when the task is done. */
 public final class NetworkNamespace {
 
     private NetworkNamespace() {}

@@ -4,13 +4,13 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
-/** Sends messages to a service manager as sd_notify(3) does. Java has no datagrams for Unix sockets. */
+/** Sends sd_notify(3) messages to systemd. It uses libc, because Java does not support Unix datagram sockets. */
 public final class NotifySocket {
 
     private static final int AF_UNIX = 1;
     private static final int MSG_NOSIGNAL = 0x4000;
 
-    /** struct sockaddr_un has the family, followed by the path. */
+    /** The size of the address family field that precedes the path in struct sockaddr_un. */
     private static final int FAMILY_BYTES = 2;
 
     private static final int PATH_BYTES = 108;

@@ -29,10 +29,8 @@ public record AdminApi(
     /** The PEM files with the certificate and the private key. */
     public record Tls(Path certificate, Path key) {}
 
-    /** The length of the shortest API key. */
     public static final int MIN_KEY_LENGTH = 8;
 
-    /** The length of the longest API key. */
     public static final int MAX_KEY_LENGTH = 4096;
 
     public static final AdminApi DEFAULT = new AdminApi(

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Matches the elements of a list, by identity, with those of an earlier version of the list. If the lists differ in
- * only one place, which is the common case, this takes one pass and no hashing.
+ * Matches the elements of a list to those of an earlier version of the list, by object identity. In the common case
+ * that the lists differ in only one place, this takes one pass and no hashing.
  */
 public final class Alignment {
 

@@ -8,10 +8,10 @@ import java.util.Map;
 import java.util.RandomAccess;
 
 /**
- * An immutable list that carries the hidden fields of a released record. This is the only mechanism for such fields.
+ * An immutable list with attached values, called notes. Notes are how a record of the public API gains new fields.
  *
  * <p>A released record cannot gain a component, because that would break record patterns in users' programs, and a
- * record has no other state. So a field that was added later is stored as a note on one of the record's lists:
+ * record has no other state. So each later field (a "hidden field") is a note on one of the record's lists:
  * <ul>
  * <li>{@link Proxy}: its options, on the SNI routes
  * <li>{@link Listen}: further VIPs and {@code isLocal}, on the interfaces
@@ -29,7 +29,7 @@ import java.util.RandomAccess;
 public final class AnnotatedList<T> extends AbstractList<T> implements RandomAccess {
 
     private final List<T> elements;
-    /** The notes. The key of each is its default value, which identifies the kind of note. */
+    /** The values attached to this list. Each is keyed by its default value, which identifies the kind of note. */
     private final Map<Object, Object> notes;
 
     private AnnotatedList(List<T> elements, Map<Object, Object> notes) {
@@ -38,10 +38,8 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
     }
 
     /**
-     * Returns the elements with the given note, which replaces an earlier note of the same kind. Notes of other kinds
-     * are kept.
-     *
-     * @param none the note's default value, which also identifies its kind
+     * Returns a list of the elements with {@code note} attached. It replaces an earlier note of the same kind; other
+     * notes are kept. {@code none} is the note's default value, which also identifies its kind.
      */
     public static <T, N> List<T> of(List<T> elements, N note, N none) {
         List<T> plain = elements instanceof AnnotatedList<T> other ? other.elements : List.copyOf(elements);
@@ -58,7 +56,7 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
                 : elements;
     }
 
-    /** Like {@link List#copyOf}, but keeps the notes. */
+    /** Returns an immutable copy of a list. Unlike {@link List#copyOf}, this keeps the attached notes. */
     public static <T> List<T> copyOf(List<T> list) {
         return list instanceof AnnotatedList ? list : List.copyOf(list);
     }

@@ -15,12 +15,12 @@ public final class BoundTargets {
 
     private BoundTargets() {}
 
-    /** Always empty, because XDP passes the packets of these targets to TC. Kept for compatibility. */
+    /** Always returns an empty set, because link-local targets no longer require TC mode. Kept for compatibility. */
     public static Set<String> needTc(List<Proxy> proxies) {
         return Set.of();
     }
 
-    /** Reports link-local targets outside the reply interfaces, and targets that differ only in their zone. */
+    /** Reports link-local targets on an interface that Weir does not attach to, or that differ only in their zone. */
     static void check(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
         Set<String> caught = new HashSet<>(settings.replyInterfaces().orElse(List.of()));
         proxies.forEach(proxy -> caught.addAll(proxy.listen().interfaces()));

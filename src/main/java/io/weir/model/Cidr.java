@@ -2,12 +2,7 @@ package io.weir.model;
 
 import java.util.regex.Pattern;
 
-/**
- * An IP prefix. The constructor clears the host bits.
- *
- * @param address the network address
- * @param prefixLength 0 to 32 for IPv4, 0 to 128 for IPv6
- */
+/** An IP prefix, such as 10.0.0.0/8. The constructor clears the host bits of the address. */
 public record Cidr(IpAddress address, int prefixLength) {
 
     private static final Pattern LENGTH = Pattern.compile("0|[1-9][0-9]{0,2}");
@@ -42,7 +37,7 @@ public record Cidr(IpAddress address, int prefixLength) {
         return other.family() == address.family() && mask(other, prefixLength).equals(address);
     }
 
-    /** Faster than the record's generated method; see {@link IpAddress}. */
+    /** Written by hand because the record's generated method is slow until the JIT compiler optimizes it. */
     @Override
     public boolean equals(Object other) {
         return this == other

@@ -7,20 +7,17 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * The settings of the cluster.
+ * The cluster settings of a node.
  *
- * @param enabled whether the node joins a cluster
- * @param nodeId the node's name; if empty, one is created at the first start and kept
- * @param bindAddress the address for connections to and from peers
- * @param bindPort the TCP port for peers
+ * @param nodeId the node's name; if empty, a name is generated at the first start and kept
+ * @param bindAddress the local address for connections to and from peers
+ * @param bindPort the TCP port on which the node accepts peers
  * @param advertiseAddress the address that peers connect to, if it is not the bind address
  * @param seeds the peers to connect to first
- * @param gossip the settings of gossip
- * @param detection the settings of the failure detector
- * @param sync what the nodes share
- * @param keyringFile the file with AES keys; the first one encrypts, all of them decrypt
- * @param insecure whether it may run without a keyring on an address that is not loopback
- * @param requireForwardSecrecy whether nodes of versions without forward secrecy are refused; needs a keyring
+ * @param sync which state the nodes share
+ * @param keyringFile the file with the AES keys; the first key encrypts, and all keys can decrypt
+ * @param insecure whether the node may run without a keyring on a non-loopback address
+ * @param requireForwardSecrecy whether to refuse peers whose version lacks forward secrecy; needs a keyring
  */
 public record Cluster(
         boolean enabled,
@@ -159,22 +156,18 @@ public record Cluster(
         }
     }
 
-    /** How the bind address is chosen. Stored as a hidden field: see {@link AnnotatedList}. */
+    /** Whether the bind address is configured or detected. {@link AnnotatedList} stores this with the seeds. */
     private enum Binding {
         AS_WRITTEN,
         AUTO
     }
 
-    /** Whether the node ignores {@link #bindAddress} and binds to the seed address that belongs to this host. */
+    /** Whether the node ignores {@link #bindAddress} and detects its bind address from the list of seeds. */
     public boolean findsBindAddress() {
         return AnnotatedList.note(seeds, Binding.AS_WRITTEN) == Binding.AUTO;
     }
 
-    /**
-     * Returns a copy with another bind address.
-     *
-     * @param address the address; empty to detect it from the seeds
-     */
+    /** Returns a copy with the given bind address. If it is empty, the node detects the address from the seeds. */
     public Cluster withBindAddress(Optional<IpAddress> address) {
         return new Cluster(
                 enabled,

@@ -27,7 +27,7 @@ public sealed interface Contradiction {
     /** Two SNI routes have the same name. {@code first} is the index of the earlier one. */
     record SniNameTaken(int proxy, int route, int first, String hostname) implements Contradiction {}
 
-    /** No longer reported: weights are relative. */
+    /** The weights do not sum to 100. This is no longer reported, because weights are now relative. */
     record WrongSum(int proxy, GroupPlace group, int sum) implements Contradiction {}
 
     record TargetTwice(int proxy, GroupPlace group) implements Contradiction {}
@@ -39,18 +39,18 @@ public sealed interface Contradiction {
     record LinkLocal(int proxy, Endpoint target, Why why) implements Contradiction {
 
         public enum Why {
-            /** No longer reported: XDP passes packets for another interface to TC. */
+            /** The target is not on its clients' interface. This is no longer reported, because it now works. */
             NEEDS_TC,
             /**
-             * The target's interface is missing in {@code :reply-interfaces}, and the kernel never forwards link-local
-             * replies.
+             * The target's interface is not in {@code :reply-interfaces}, so Weir would miss its replies. The kernel
+             * never forwards link-local packets.
              */
             REPLIES_MISSED,
-            /** Another target has the same address and port on another interface. */
+            /** Another link-local target has the same address and port, and differs only in its interface. */
             ALIKE
         }
 
-        /** Describes the error and its solution, to be printed after a colon. */
+        /** Returns an error message that describes the problem and its fix. */
         public String text() {
             String zone = target.zone().orElse("");
             return switch (why) {
@@ -63,7 +63,7 @@ public sealed interface Contradiction {
         }
     }
 
-    /** A target with the address ::1. No longer reported: all modes can reach it. */
+    /** A target has the address ::1. This is no longer reported, because all modes now support such targets. */
     record Loopback(int proxy, Endpoint target) implements Contradiction {
 
         public String text() {
@@ -81,7 +81,7 @@ public sealed interface Contradiction {
             CHECKED
         }
 
-        /** Describes the error and its solution, to be printed after a colon. */
+        /** Returns an error message that describes the problem and its fix. */
         public String text() {
             String host = target.text().replaceFirst(":" + Endpoint.ANY_PORT + "$", "");
             return switch (why) {

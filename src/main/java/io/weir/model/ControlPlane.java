@@ -7,17 +7,10 @@ import java.util.Optional;
 /**
  * The settings that only the control plane uses, not the data path.
  *
- * @param health the settings of health checks
- * @param drains the settings of drains
- * @param loadBalancing the algorithm and its settings
- * @param rateLimits the limits of new connections
- * @param metrics the settings of the metrics listener
- * @param adminApi the settings of the admin API
- * @param accessLog the settings of the access log
- * @param dnsCache the file that keeps the last addresses of host names for the next start
- * @param circuitBreaker the default for proxies
- * @param cluster the settings of the cluster
- * @param vrrpNotifyFifo the FIFO in which keepalived reports the VRRP roles of this node
+ * @param rateLimits the rate limits for new connections
+ * @param dnsCache the file that stores resolved addresses for the next start
+ * @param circuitBreaker the circuit breaker for proxies that do not define their own
+ * @param vrrpNotifyFifo the FIFO to which keepalived writes this node's VRRP state changes
  */
 public record ControlPlane(
         HealthChecks health,
@@ -44,13 +37,12 @@ public record ControlPlane(
     }
 
     /**
-     * The settings of drains.
+     * The settings for draining a target, that is, letting its connections finish while it gets no new ones.
      *
      * @param timeout the time after which a drain ends even if connections remain
      * @param checkInterval how often the remaining connections are counted
      */
     public record Drains(Duration timeout, Duration checkInterval) {
-        /** The longest timeout of a drain. */
         public static final long MAX_TIMEOUT_MS = 3_600_000;
 
         public static final Drains DEFAULT = new Drains(Duration.ofSeconds(30), Duration.ofSeconds(1));
@@ -129,14 +121,7 @@ public record ControlPlane(
         }
     }
 
-    /**
-     * The settings of the metrics endpoint.
-     *
-     * @param enabled whether metrics are served
-     * @param bind the address to listen on
-     * @param port the port to listen on
-     * @param path the URL path, with a leading slash
-     */
+    /** The settings of the HTTP endpoint for metrics. {@code path} is the URL path, with a leading slash. */
     public record Metrics(boolean enabled, IpAddress bind, int port, String path) {
         public static final Metrics DEFAULT = new Metrics(false, IpAddress.parse("127.0.0.1"), 9090, "/metrics");
     }

@@ -11,7 +11,7 @@ public sealed interface Destination {
     /** The port, 1 to 65535. 0 means the port that the client connected to. */
     int port();
 
-    /** Address or name, with the port. Identifies the target within its group. */
+    /** Returns the address or host name with the port. This text identifies the target within its group. */
     String text();
 
     record Fixed(Endpoint endpoint) implements Destination {

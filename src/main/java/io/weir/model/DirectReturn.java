@@ -22,10 +22,7 @@ public record DirectReturn(Encapsulation encapsulation, int guePort) {
         return encapsulation != Encapsulation.NONE;
     }
 
-    /**
-     * Lists the settings of a proxy that conflict with {@link Mode#DSR}, each with a fix. Empty for a proxy in another
-     * mode.
-     */
+    /** Returns an error message for each setting of a DSR proxy that cannot work with direct server return. */
     public static List<String> obstacles(Proxy proxy) {
         if (proxy.directReturn().isEmpty()) {
             return List.of();

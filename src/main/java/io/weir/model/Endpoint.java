@@ -14,7 +14,7 @@ public record Endpoint(IpAddress address, Optional<String> zone, int port) imple
 
     private static final Pattern PORT = Pattern.compile("0|[1-9][0-9]{0,4}");
 
-    /** Printed in place of port 0. */
+    /** The text that stands for port 0, which means the port that the client connected to. */
     static final String ANY_PORT = "any";
 
     public Endpoint {
@@ -99,7 +99,7 @@ public record Endpoint(IpAddress address, Optional<String> zone, int port) imple
         return hasPort() ? Integer.toString(port) : ANY_PORT;
     }
 
-    /** Faster than the record's generated method; see {@link IpAddress}. */
+    /** Written by hand because the record's generated method is slow until the JIT compiler optimizes it. */
     @Override
     public boolean equals(Object other) {
         return this == other

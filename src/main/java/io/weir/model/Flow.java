@@ -6,15 +6,11 @@ import java.util.Optional;
 /**
  * One tracked connection.
  *
- * @param client the address and port of the client
  * @param vip the address and port that the client connected to
- * @param target the address and port of the target
- * @param protocol TCP or UDP
- * @param state the state of the connection
  * @param idle the time since the last packet, in whole seconds
  * @param age the time since the connection was confirmed
- * @param totals packets and bytes; zeros unless statistics are kept
- * @param splice present if a listener with SNI routes read the connection's TLS ClientHello
+ * @param totals the packet and byte counts; zero unless statistics are enabled
+ * @param splice the TCP translation, present if the data path read the TLS ClientHello for SNI routing
  * @param sniRoute the name of the matching SNI route, such as {@code *.example.com}; empty if none matched, the
  *     connection began on another node, or the route was removed
  */
@@ -30,7 +26,7 @@ public record Flow(
         Optional<Splice> splice,
         Optional<String> sniRoute) {
 
-    /** Creates a flow that did not pass through a listener with SNI routes. */
+    /** Creates a flow that was not routed by TLS server name (SNI). */
     public Flow(
             Peer client,
             Peer vip,
@@ -50,15 +46,10 @@ public record Flow(
         CLOSING
     }
 
-    /**
-     * The address and port of one end of a connection. Port 0 has no special meaning here, because a UDP sender may use
-     * it.
-     *
-     * @param port 0 to 65535
-     */
+    /** The address and port of one end of a connection. The port may be 0, because UDP allows source port 0. */
     public record Peer(IpAddress address, int port) {
 
-        // Faster than the record's generated method, which matters because listing flows calls it for every flow.
+        // Written by hand for speed, because listing the flows calls this method for every flow.
         @Override
         public boolean equals(Object other) {
             return other instanceof Peer that && port == that.port && address.equals(that.address);
@@ -80,9 +71,9 @@ public record Flow(
     public record Totals(long packetsToTarget, long bytesToTarget, long packetsToClient, long bytesToClient) {}
 
     /**
-     * The TCP translation of a spliced connection. To read the TLS ClientHello, the data path answers the SYN itself
-     * and connects to the target later. These values never change, so a different splice on the same ports means a new
-     * connection.
+     * The TCP translation for a connection that is routed by SNI. To read the TLS ClientHello, the data path completes
+     * the client's handshake itself, and then joins (splices) it to a second handshake with the target. These values
+     * never change during a connection, so different values on the same ports indicate a new connection.
      *
      * @param offset the difference between the sequence numbers that the target sends and those that the client sees,
      *     modulo 2^32

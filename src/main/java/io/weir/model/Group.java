@@ -6,16 +6,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/**
- * The weighted targets of a proxy or a route.
- *
- * @param targets one to 1,024, in the order of the configuration
- */
+/** The weighted targets of a proxy or a route: 1 to 1,024 targets, in configuration order. */
 public record Group(List<Target> targets) {
 
     public static final int MAX_TARGETS = 1024;
 
-    /** The largest group whose weights may have been meant as percentages. Weights are always relative. */
+    /** The largest group that is checked for weights that look like mistyped percentages. */
     public static final int MAX_PERCENT_TARGETS = 8;
 
     public Group {
@@ -25,7 +21,7 @@ public record Group(List<Target> targets) {
         }
     }
 
-    /** Creates a group with options for some targets. The options are a hidden field: see {@link AnnotatedList}. */
+    /** Creates a group with options for some targets. {@link AnnotatedList} stores the options with the target list. */
     public Group(List<Target> targets, Map<Destination, TargetOptions> options) {
         this(AnnotatedList.of(targets, withoutDefaults(options), Map.of()));
     }

@@ -6,11 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
-/**
- * A secret seed for the hash that selects targets. Nodes with the same seed select the same targets.
- *
- * @param text at least {@value #SHORTEST} characters
- */
+/** A secret seed for the hash that selects targets. Nodes with the same seed select the same targets. */
 public record HashSeed(String text) {
 
     /** The seed's minimum length. The output of {@code openssl rand -hex 16} is twice as long. */

@@ -70,7 +70,7 @@ public record HealthCheck(
         expectedCodes = AnnotatedList.copyOf(expectedCodes);
     }
 
-    /** What the check sends and expects. This is a hidden field: see {@link AnnotatedList}. */
+    /** Returns what the check sends and expects. {@link AnnotatedList} stores this with the expected codes. */
     public CheckOptions options() {
         return AnnotatedList.note(expectedCodes, CheckOptions.NONE);
     }
@@ -79,7 +79,10 @@ public record HealthCheck(
         return copy(AnnotatedList.of(expectedCodes, options, CheckOptions.NONE));
     }
 
-    /** Whether the check begins with a PROXY header. Empty for the default: a header is sent if the proxy sends one and the check uses the target's port. */
+    /**
+     * Whether the check sends a PROXY protocol header. If empty, the header is sent when the proxy uses the PROXY
+     * protocol and the check connects to the target's own port.
+     */
     public Optional<Boolean> proxyProtocol() {
         return AnnotatedList.note(expectedCodes, Optional.empty());
     }
@@ -88,7 +91,7 @@ public record HealthCheck(
         return copy(AnnotatedList.of(expectedCodes, sendsHeader, Optional.empty()));
     }
 
-    /** Returns a copy with other expected HTTP statuses. Hidden fields are kept, unless {@code codes} has its own. */
+    /** Returns a copy with new expected HTTP statuses. The options are kept, unless {@code codes} carries options. */
     public HealthCheck withCodes(List<Integer> codes) {
         return copy(codes instanceof AnnotatedList ? codes : AnnotatedList.withNotesOf(expectedCodes, codes));
     }
@@ -107,8 +110,8 @@ public record HealthCheck(
     }
 
     /**
-     * A text that identifies this check and is the same in every process. For a check without options, it matches the
-     * text of earlier versions.
+     * Returns a text that identifies this check across processes. For a check without {@link CheckOptions}, the text is
+     * the same as in earlier Weir versions.
      */
     public String identity() {
         return withCodes(expectedCodes.stream().sorted().toList()).values().stream()
@@ -118,7 +121,7 @@ public record HealthCheck(
                 + proxyProtocol().map(sends -> "\nproxy-protocol " + sends).orElse("");
     }
 
-    /** The values that define this check. A record's generated methods would omit the options. */
+    /** Returns the values for equals and hashCode, including the options, which are not a record component. */
     private List<Object> values() {
         return List.of(
                 type,

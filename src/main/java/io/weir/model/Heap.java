@@ -1,8 +1,8 @@
 package io.weir.model;
 
 /**
- * This process's maximum heap size, and the limits derived from it. The launcher sets the heap to half of the memory of
- * the host or cgroup, so a small host must refuse input that a large host accepts.
+ * Input limits that depend on this process's maximum heap size. The launcher sets the heap to half of the memory of the
+ * host or cgroup, so the limits are lower on a small host.
  */
 public final class Heap {
 
@@ -11,7 +11,7 @@ public final class Heap {
 
     /**
      * The maximum number of values in one EDN or JSON document, counting keys and brackets. Ten thousand proxies with
-     * one route each need half a million. A value takes up to 90 bytes, so a document fills less than a quarter of the
+     * one route each need 500,000 values. At up to 90 bytes per value, a document fills less than a quarter of the
      * heap.
      */
     public static final int MAX_VALUES = (int) Math.min(1_000_000, LIMIT / 384);

@@ -16,24 +16,21 @@ public final class HeapNeed {
     private static final long GROUP = 2_500;
     private static final long TARGET = 900;
 
-    /**
-     * The cost of a target's counters, metrics and state. It counts once per proxy, even if several of the proxy's
-     * groups contain the target.
-     */
+    /** The heap bytes for a target's counters, metrics and state. A target is counted once per proxy that uses it. */
     private static final long PROXY_TARGET = 2_500;
 
     private static final long CHECKED_PROXY_TARGET = 6_500;
 
-    /** The cost of a target's own health check. A reload serializes it in full, including inherited values. */
+    /** The heap bytes for a target's own health check. A reload serializes the whole check, with inherited values. */
     private static final long OWN_CHECK = 2_500;
 
-    /** The fixed cost of one resolved address, however many targets use the host name. */
+    /** The heap bytes for one resolved address, regardless of how many targets use the host name. */
     private static final long ADDRESS = 200;
 
     /** The part of {@link #NODE} that is reserved for resolved addresses. */
     private static final long NODE_ADDRESSES = 1 << 20;
 
-    /** The cost of one prefix in :allow or :deny. Each is in memory twice during a reload. */
+    /** The heap bytes for one prefix in :allow or :deny, allowing for two copies during a reload. */
     private static final long PREFIX = 160;
 
     private HeapNeed() {}
@@ -49,11 +46,7 @@ public final class HeapNeed {
 
         public static final AddressRoom UNLIMITED = new AddressRoom(Long.MAX_VALUE, Map.of());
 
-        /**
-         * Computes how much heap a configuration leaves for resolved addresses.
-         *
-         * @param limit the maximum heap size, in bytes
-         */
+        /** Computes how much of a heap of {@code limit} bytes a configuration leaves for resolved addresses. */
         public static AddressRoom of(Desired desired, long limit) {
             Map<String, Long> each = new HashMap<>();
             for (Proxy proxy : desired.proxies()) {
@@ -66,7 +59,7 @@ public final class HeapNeed {
                     : new AddressRoom(NODE_ADDRESSES + Math.max(0, limit - HeapNeed.of(desired)), Map.copyOf(each));
         }
 
-        /** The bytes of this heap budget that a host name needs if it has this many addresses. */
+        /** Returns the additional heap bytes that a host name needs if it resolves to this many addresses. */
         public long need(String host, int addresses) {
             return Math.max(0, addresses - 1) * each.getOrDefault(host, 0L);
         }
@@ -78,7 +71,7 @@ public final class HeapNeed {
         }
     }
 
-    /** The estimate for a whole node, in bytes. */
+    /** Estimates the heap bytes that a node needs for a configuration. */
     public static long of(Desired desired) {
         return NODE
                 + desired.proxies().stream()
@@ -86,7 +79,7 @@ public final class HeapNeed {
                         .sum();
     }
 
-    /** The additional bytes for one proxy. */
+    /** Estimates the heap bytes that one proxy adds. */
     public static long of(Proxy proxy, Settings settings) {
         long endpoints = proxy.groups()
                 .flatMap(group -> group.targets().stream())
@@ -103,17 +96,12 @@ public final class HeapNeed {
                                 .sum();
     }
 
-    /** An upper bound of the additional bytes for one group. */
+    /** Returns an upper bound for the heap bytes that one target group adds. */
     public static long of(Group group, Settings settings) {
         return written(group) + group.targets().size() * proxyTarget(true); // assumes that the proxy has health checks
     }
 
-    /**
-     * Returns an error message if the heap is too small.
-     *
-     * @param more additional bytes for a planned change
-     * @param limit the maximum heap size, in bytes
-     */
+    /** Returns an error message if the configuration plus {@code more} bytes exceeds a heap of {@code limit} bytes. */
     public static Optional<String> shortage(Desired desired, long more, long limit) {
         long need = of(desired) + more;
         return need <= limit
@@ -134,7 +122,7 @@ public final class HeapNeed {
         return bytes;
     }
 
-    /** The cost of serializing a check. The text is copied several times, and a status code takes four characters. */
+    /** Estimates the heap bytes for serializing a check: 10 bytes per character, and 4 characters per status code. */
     private static long written(HealthCheck check) {
         return OWN_CHECK
                 + 10L * (check.path().length() + 4L * check.expectedCodes().size());

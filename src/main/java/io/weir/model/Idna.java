@@ -20,7 +20,7 @@ final class Idna {
 
     private Idna() {}
 
-    /** The name in lower case and normal form, with plain dots. */
+    /** Converts a name to lower case and Unicode NFC, and replaces ideographic full stops with ASCII dots. */
     static String mapped(String name) {
         String folded = IGNORED.matcher(name)
                 .replaceAll("")
@@ -42,7 +42,7 @@ final class Idna {
         };
     }
 
-    /** Applies Unicode case folding, which Java lacks: upper case, then lower case, except for ı and Cherokee. */
+    /** Approximates Unicode case folding by converting to upper and then lower case. ı and Cherokee are exceptions. */
     private static String folded(int character) {
         if (character == 'ı') {
             return "ı";

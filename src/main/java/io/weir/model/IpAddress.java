@@ -42,9 +42,9 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
     }
 
     /**
-     * Parses an address. Never uses a resolver.
+     * Parses an IP address literal without any DNS lookup.
      *
-     * @throws IllegalArgumentException if the text is not an address, or an IPv4-mapped IPv6 address
+     * @throws IllegalArgumentException if the text is not an IP address, or if it is an IPv4-mapped IPv6 address
      */
     public static IpAddress parse(String text) {
         boolean colons = text.indexOf(':') >= 0;
@@ -58,7 +58,7 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
             throw new IllegalArgumentException("'" + text + "' is no IP address", notLiteral);
         }
         if (colons && address.family == Family.V4) {
-            // The JDK would convert ::ffff:0:0/96 to IPv4, but in packets these are different addresses.
+            // The JDK converts an IPv4-mapped address (::ffff:0:0/96) to IPv4, but on the wire the two differ.
             throw new AdvisingException("'" + text + "' is an IPv4-mapped address: write '" + address + "'");
         }
         return address;
@@ -117,10 +117,7 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
         }
     }
 
-    /**
-     * Written by hand because maps call it often, and the generated method is ten times slower until the C2 compiler
-     * has optimized it.
-     */
+    /** Written by hand for map lookups: the generated method is ten times slower until the JIT optimizes it. */
     @Override
     public boolean equals(Object other) {
         return this == other
@@ -130,7 +127,7 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
                         && family == address.family;
     }
 
-    /** Written by hand because the generated method gives the same hash to too many neighbouring addresses. */
+    /** Written by hand because the record's generated hash has too many collisions for nearby addresses. */
     @Override
     public int hashCode() {
         return Long.hashCode((high * 31 + low) * 0x9E3779B97F4A7C15L);
@@ -143,7 +140,7 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
         return byHigh != 0 ? byHigh : Long.compareUnsigned(low, other.low);
     }
 
-    /** The usual notation; for IPv6 that of RFC 5952. */
+    /** Formats IPv4 as a dotted quad, and IPv6 as specified in RFC 5952. */
     @Override
     public String toString() {
         if (family == Family.V4) {

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 /** A file that holds a key on one line. */
 public final class KeyFile {
 
-    /** The error for a file without read permission. It is appended to the file's name. */
+    /** The error message for an unreadable key file. Callers put the file's name in front of it. */
     public static final String NOT_READABLE =
             "may not be read by this user: make its group one of this user's (chgrp), and let that read it (chmod g+r)";
 

@@ -11,19 +11,17 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Which connections a proxy accepts.
+ * Specifies which connections a proxy accepts.
  *
- * @param interfaces the interfaces that the data path is attached to; if empty, they are derived from the host's
- *     addresses
+ * @param interfaces the interfaces to attach to; if empty, they are derived from the host's addresses
  * @param ports at least one port or range, sorted and without overlaps
- * @param address the VIP, or the first of {@link #addresses}. Empty means any destination address or, if {@link
- *     #isLocal}, any address of this host
- * @param protocols TCP, UDP or both
+ * @param address the first VIP (see {@link #addresses}). If empty, the listener matches any destination address, or
+ *     only this host's addresses if {@link #isLocal} is true
  */
 public record Listen(
         List<String> interfaces, List<PortRange> ports, Optional<IpAddress> address, Set<Protocol> protocols) {
 
-    /** The data path's capacity for single-port listeners. It has the same capacity again for port ranges. */
+    /** The maximum number of single-port listeners. Port-range listeners have a separate limit of the same size. */
     public static final int MAX_LISTENERS = 65_536;
 
     public Listen {
@@ -41,12 +39,11 @@ public record Listen(
         }
     }
 
-    /** A listener on one port. */
     public Listen(List<String> interfaces, int port, Optional<IpAddress> address, Set<Protocol> protocols) {
         this(interfaces, List.of(PortRange.of(port)), address, protocols);
     }
 
-    /** The hidden fields: see {@link AnnotatedList}. */
+    /** Fields that were added after this record's release. {@link AnnotatedList} stores them with the interfaces. */
     private record Hidden(List<IpAddress> furtherAddresses, boolean isLocal) {
         static final Hidden NONE = new Hidden(List.of(), false);
     }
@@ -145,10 +142,7 @@ public record Listen(
         return ports.size() > 1 || !ports.getFirst().isOnePort();
     }
 
-    /**
-     * The number of listener entries in the data path: protocols × port ranges × VIPs. Without a VIP, the interfaces
-     * count instead.
-     */
+    /** Counts the data path's listener entries: protocols × port ranges × VIPs (or × interfaces, without a VIP). */
     public long listeners() {
         return Math.max(1L, address.isPresent() ? addresses().size() : interfaces.size())
                 * ports.size()

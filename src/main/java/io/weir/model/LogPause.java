@@ -13,17 +13,15 @@ public final class LogPause {
     private long last;
     private long suppressed;
 
-    /**
-     * Allows one message per {@code pause}.
-     *
-     * @param nanos the clock, in nanoseconds
-     */
+    /** Allows one message per {@code pause}, as measured by the nanosecond clock {@code nanos}. */
     public LogPause(Duration pause, LongSupplier nanos) {
         this.pause = pause.toNanos();
         this.nanos = nanos;
     }
 
-    /** Calls the writer, unless rate-limited, with a suffix that counts the suppressed messages. */
+    /**
+     * Calls {@code writer} unless the rate limit is exceeded. It gets a suffix with the count of suppressed messages.
+     */
     public synchronized void write(Consumer<String> writer) {
         long now = nanos.getAsLong();
         if (!isFirst && now - last < pause) {

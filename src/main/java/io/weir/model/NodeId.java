@@ -2,11 +2,7 @@ package io.weir.model;
 
 import java.util.regex.Pattern;
 
-/**
- * The name of a node in its cluster. It is kept across restarts.
- *
- * @param name 1 to 64 of {@code [A-Za-z0-9._-]}
- */
+/** The name of a node in its cluster: 1 to 64 of {@code [A-Za-z0-9._-]}. The name is kept across restarts. */
 public record NodeId(String name) implements Comparable<NodeId> {
 
     private static final Pattern NAME = Pattern.compile(Proxy.NAME_PATTERN);

@@ -4,10 +4,9 @@ import java.time.Duration;
 import java.util.Locale;
 
 /**
- * A current problem of a node that is not specific to one target. It appears in the status, the log and the metrics.
+ * A current problem of a node, other than a failed target. It appears in the status, the log and the metrics.
  *
- * @param subject distinguishes problems of the same kind, for example by address or node; empty if there can be only
- *     one
+ * @param subject the affected item, such as an address or a node; empty if this kind of problem can occur only once
  * @param text one line that describes the problem and its fix
  * @param unready whether the problem makes {@code GET /ready} fail
  */

@@ -3,15 +3,9 @@ package io.weir.model;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * An inclusive range of ports.
- *
- * @param first the lowest port, 1 to 65535
- * @param last the highest port, at least {@code first}
- */
+/** An inclusive range of TCP or UDP ports, within 1 to 65535. */
 public record PortRange(int first, int last) implements Comparable<PortRange> {
 
-    /** The highest TCP or UDP port. */
     public static final int MAX_PORT = 65_535;
 
     public PortRange {

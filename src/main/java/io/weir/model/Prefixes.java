@@ -8,8 +8,8 @@ import java.util.Optional;
 /** The prefixes of {@code :allow} or {@code :deny}. Lists can be very long, so they are compared by checksum. */
 public final class Prefixes {
     /**
-     * The maximum number of prefixes of all proxies. The data path holds twice as many, because the old and the new
-     * list coexist during a change.
+     * The maximum total number of :allow and :deny prefixes over all proxies. The data path has room for twice as many,
+     * because the old and the new list coexist during a change.
      */
     public static final int MAX = 500_000;
 
@@ -34,7 +34,7 @@ public final class Prefixes {
         return new Prefixes(all, Optional.of(file), checksum(all), true);
     }
 
-    /** Creates a list that only names its file, for the admin API. The node reuses the content it has read. */
+    /** Creates a reference to a prefix file without reading it. The node substitutes its already loaded copy. */
     public static Prefixes unread(Path file, long checksum) {
         return new Prefixes(List.of(), Optional.of(file), checksum, false);
     }

@@ -10,7 +10,7 @@ public final class Problems {
 
     private Problems() {}
 
-    /** Prefers an unknown key, because a mistyped key is also reported as a missing key on an earlier line. */
+    /** Picks the error to show. An unknown key is preferred, because a typo also causes a "missing key" error. */
     public static String foremost(List<String> lines) {
         return lines.stream()
                 .filter(line -> line.contains(UNKNOWN_KEY))

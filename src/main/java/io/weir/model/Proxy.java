@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A listener with its targets. Further settings are {@linkplain ProxyOption options}. They are a hidden field (see
+ * A listener with its targets. Further settings are {@linkplain ProxyOption options}. They are not a component (see
  * {@link AnnotatedList}), so copy a proxy with its {@code with} methods.
  *
  * @param name a unique name, 1 to 64 of {@code [A-Za-z0-9._-]}
@@ -159,7 +159,7 @@ public record Proxy(
         return directReturn().filter(DirectReturn::isTunnel).isPresent();
     }
 
-    /** The configured source addresses, sorted. For an address family without any, Weir chooses the address. */
+    /** Returns the configured source NAT addresses, sorted. If a family has none, Weir chooses an address itself. */
     public List<IpAddress> sourceAddresses(Settings settings) {
         List<IpAddress> common = translatesSource() ? settings.sourceAddresses() : List.of();
         return translatesSource() || hasTunnel()
@@ -178,7 +178,7 @@ public record Proxy(
                         sniRoutes.stream().map(SniRoute::group)));
     }
 
-    /** Whether any target has no port, and so receives the port that the client connected to. */
+    /** Whether any target omits its port. Such a target is reached on the port that the client connected to. */
     public boolean hasTargetsWithoutPort() {
         return listen.hasPorts()
                 && groups().flatMap(group -> group.targets().stream())
@@ -190,7 +190,7 @@ public record Proxy(
         return withSourceHosts(names());
     }
 
-    /** The {@link #hosts} that must resolve, which excludes {@linkplain Group#optional optional} targets. */
+    /** Returns the host names that must resolve: all {@link #hosts} except those of optional targets. */
     public Stream<String> requiredHosts() {
         return withSourceHosts(groups().flatMap(
                         group -> names(group).filter(name -> !group.optional().contains(name))));
@@ -233,7 +233,7 @@ public record Proxy(
                 .formatted(values().toArray());
     }
 
-    /** The values that define this proxy. A record's generated methods would omit the options. */
+    /** Returns the values for equals and hashCode, including the options, which are not a record component. */
     private List<Object> values() {
         return Arrays.asList(
                 name,

@@ -27,24 +27,18 @@ public final class ProxyOption<T> {
     public static final ProxyOption<WhenNoName> WHEN_NO_NAME = new ProxyOption<>("whenNoName", WhenNoName.DEFAULT);
 
     /**
-     * Whether programs on this host can connect too: to the listener's addresses or, if the listener has no address,
-     * also to 127.0.0.1 and ::1.
+     * Whether programs on this host can connect to the proxy. If the listener has no address, they can also reach it at
+     * 127.0.0.1 and ::1.
      */
     public static final ProxyOption<Boolean> LOCAL_CLIENTS = new ProxyOption<>("localClients", false);
 
     /** How packets reach the targets. */
     public static final ProxyOption<Mode> MODE = new ProxyOption<>("mode", Mode.NAT);
 
-    /**
-     * In {@link Mode#NAT}, whether the source address is also translated for clients that a target could reach
-     * directly.
-     */
+    /** In {@link Mode#NAT}, whether to apply source NAT to clients that a target's replies would reach directly. */
     public static final ProxyOption<Boolean> HAIRPIN = new ProxyOption<>("hairpin", false);
 
-    /**
-     * The source addresses that targets see instead of the client's. Default: those of the settings. An empty list lets
-     * Weir choose.
-     */
+    /** The source NAT addresses. Default: {@link Settings#sourceAddresses}. With an empty list, Weir chooses them. */
     public static final ProxyOption<Optional<List<IpAddress>>> SOURCE_ADDRESSES = new ProxyOption<>(
             "sourceAddresses", Optional.empty(), value -> value.ifPresent(ProxyOption::checkSourceAddresses));
 
@@ -62,7 +56,7 @@ public final class ProxyOption<T> {
     /** When the VIP is announced by BGP. */
     public static final ProxyOption<Announce> ANNOUNCE = new ProxyOption<>("announce", Announce.ALWAYS);
 
-    /** How targets are chosen. Empty for the algorithm of the settings. */
+    /** The load-balancing algorithm. If empty, the algorithm from the node's settings is used. */
     public static final ProxyOption<Optional<Algorithm>> ALGORITHM = new ProxyOption<>("algorithm", Optional.empty());
 
     /** The health check for targets that do not define their own. Setting it enables checks for this proxy. */
@@ -73,7 +67,7 @@ public final class ProxyOption<T> {
     public static final ProxyOption<Optional<Duration>> CONNECTION_TIMEOUT = new ProxyOption<>(
             "connectionTimeout", Optional.empty(), value -> value.ifPresent(ProxyOption::checkSeconds));
 
-    /** Overrides {@link Settings.Timeouts#udp}, with the same range. */
+    /** Overrides {@link Settings.Timeouts#udp}: 1 second to a week, in whole seconds. */
     public static final ProxyOption<Optional<Duration>> UDP_TIMEOUT =
             new ProxyOption<>("udpTimeout", Optional.empty(), value -> value.ifPresent(ProxyOption::checkSeconds));
 
@@ -94,11 +88,13 @@ public final class ProxyOption<T> {
 
     public static final ProxyOption<OnUnhealthy> ON_UNHEALTHY = new ProxyOption<>("onUnhealthy", OnUnhealthy.KEEP);
 
-    /** Table-based persistence. It replaces {@link Proxy#sessionPersistence}, and also applies to the source routes. */
+    /**
+     * Remembers each client's target in a table, also for source routes. Overrides {@link Proxy#sessionPersistence}.
+     */
     public static final ProxyOption<Optional<StoredPersistence>> STORED_PERSISTENCE =
             new ProxyOption<>("storedPersistence", Optional.empty());
 
-    /** If set, only these clients are allowed. Between this list and {@link #DENY}, the most specific prefix wins. */
+    /** If set, only these clients are allowed. If a client also matches {@link #DENY}, the longest prefix wins. */
     public static final ProxyOption<Optional<Prefixes>> ALLOW = new ProxyOption<>("allow", Optional.empty());
 
     public static final ProxyOption<Optional<Prefixes>> DENY = new ProxyOption<>("deny", Optional.empty());
@@ -106,7 +102,7 @@ public final class ProxyOption<T> {
     /** The name of a program in {@link Settings#commands} that runs when a target's health changes. */
     public static final ProxyOption<Optional<String>> NOTIFY = new ProxyOption<>("notify", Optional.empty());
 
-    /** The longest idle timeout, one week. It must stay far below 49 days, when the data path's 32-bit clock wraps. */
+    /** The longest idle timeout, one week. It must be far below 49 days, the period of the data path's 32-bit clock. */
     public static final long MAX_TIMEOUT_SECONDS = 604_800;
 
     /** The maximum number of source addresses per family: {@code FAMILY_SOURCES} in {@code bpf/abi/service.h}. */

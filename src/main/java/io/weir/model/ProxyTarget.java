@@ -1,13 +1,12 @@
 package io.weir.model;
 
 /**
- * A target of one proxy. It has its own health, circuit, drain and weight, independent of other proxies with the same endpoint.
- *
- * @param proxy the proxy's name
+ * Identifies a target within one proxy, by the proxy's name and the target's endpoint. Each proxy keeps its own health,
+ * circuit breaker, drain state and weight for an endpoint.
  */
 public record ProxyTarget(String proxy, Endpoint endpoint) implements Comparable<ProxyTarget> {
 
-    /** Faster than the record's generated method; see {@link IpAddress}. */
+    /** Written by hand because the record's generated method is slow until the JIT compiler optimizes it. */
     @Override
     public boolean equals(Object other) {
         return this == other

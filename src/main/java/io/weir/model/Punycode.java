@@ -2,7 +2,7 @@ package io.weir.model;
 
 import java.util.Arrays;
 
-/** Encodes a label by RFC 3492. */
+/** Encodes a Unicode DNS label as Punycode (RFC 3492). */
 final class Punycode {
 
     private static final String DIGITS = "abcdefghijklmnopqrstuvwxyz0123456789";
@@ -68,7 +68,7 @@ final class Punycode {
         }
     }
 
-    /** Bias adaptation, section 3.4. */
+    /** The bias adaptation function of RFC 3492, section 3.4. */
     private static int bias(long damped, int placed) {
         long delta = damped + damped / placed;
         int bias = 0;

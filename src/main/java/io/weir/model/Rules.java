@@ -38,10 +38,9 @@ public final class Rules {
     }
 
     /**
-     * Reports each contradiction, proxy by proxy.
+     * Reports each contradiction in a list of proxies to {@code found}.
      *
-     * @param settings the settings of the node
-     * @param before returns the last valid version of a proxy. Parts that are unchanged since then are checked only for
+     * @param before a function that returns the last valid version of a proxy. Unchanged parts are checked only for
      *     conflicts with other proxies
      */
     public static void check(
@@ -51,7 +50,7 @@ public final class Rules {
             Consumer<Contradiction> found) {
         Rules rules = new Rules(found);
         List<Optional<Proxy>> known = proxies.stream().map(before).toList();
-        boolean listenAsBefore = true; // if no listener changed, none can conflict
+        boolean listenAsBefore = true; // unchanged listeners were already checked for conflicts
         for (int i = 0; i < proxies.size() && listenAsBefore; i++) {
             Listen listen = proxies.get(i).listen();
             Boolean localClients = proxies.get(i).option(ProxyOption.LOCAL_CLIENTS);
@@ -69,7 +68,7 @@ public final class Rules {
             Proxy proxy = proxies.get(i);
             rules.name(i, proxy.name());
             if (!listenAsBefore) {
-                // A listener that names no interface may end up on any of them, so check it against all named ones.
+                // A listener without :interfaces may be attached to any interface, so check it on all that are named.
                 rules.listeners(
                         i,
                         proxy.listen(),
@@ -123,8 +122,8 @@ public final class Rules {
     }
 
     /**
-     * Reports a listener conflict once for each pair of proxies. A single port inside another listener's range is no
-     * conflict: the single port takes precedence.
+     * Reports conflicting listeners, once for each pair of proxies. A single port inside another listener's port range
+     * is not a conflict, because the single port takes precedence.
      */
     private void listeners(int proxy, Listen listen, List<String> interfaces) {
         Set<Integer> reported = new HashSet<>();
@@ -158,7 +157,7 @@ public final class Rules {
         return listeners;
     }
 
-    /** @param known each route's index in the last valid version, or -1 for a new route */
+    /** @param known each route's index in the previous valid version of the proxy, or -1 for a new route */
     private void sourceRoutes(int proxy, List<SourceRoute> routes, int[] known, Optional<Family> vip) {
         Set<Source> fresh = new HashSet<>();
         for (int i = 0; i < known.length; i++) {
@@ -170,7 +169,7 @@ public final class Rules {
         for (int i = 0; i < routes.size() && !fresh.isEmpty(); i++) {
             SourceRoute route = routes.get(i);
             if (!fresh.contains(route.source())) {
-                continue; // routes that were valid before cannot conflict with each other
+                continue; // unchanged routes were already checked against each other
             }
             Optional<Family> clients = route.source() instanceof Source.Prefix(Cidr cidr)
                     ? Optional.of(cidr.address().family())
@@ -194,7 +193,7 @@ public final class Rules {
         }
     }
 
-    /** @param known each route's index in the last valid version, or -1 for a new route */
+    /** @param known each route's index in the previous valid version of the proxy, or -1 for a new route */
     private void sniRoutes(int proxy, List<SniRoute> routes, int[] known, Optional<Family> vip) {
         Map<String, Integer> hostnames = new HashMap<>();
         for (int i = 0; i < routes.size(); i++) {
@@ -247,11 +246,7 @@ public final class Rules {
         return percent && sum != 100 ? OptionalInt.of(sum) : OptionalInt.empty();
     }
 
-    /**
-     * Finds targets without a port behind a listener with one port.
-     *
-     * @param proxy the proxy's index in the configuration
-     */
+    /** Reports each target that omits its port, which is an error if the proxy listens on a single port. */
     private static void checkListenerPort(int proxy, Group group, Consumer<Contradiction> found) {
         for (Target target : group.targets()) {
             if (target.destination().port() == 0) {
@@ -260,7 +255,7 @@ public final class Rules {
         }
     }
 
-    /** Finds checked targets that have no port. Only listeners with several ports can have them, so this is cheap. */
+    /** Reports targets whose health check has no port to connect to. Only multi-port proxies can have such targets. */
     private static void checkHealthPorts(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
         for (int i = 0; i < proxies.size(); i++) {
             int number = i;

@@ -7,18 +7,17 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The settings of a node. The control plane's settings are in {@link ControlPlane}.
+ * The settings of a node.
  *
  * @param statsEnabled whether the data path reports connections and counts their traffic
  * @param timeouts the idle timeouts of flows
  * @param maxConnections the capacity of the flow table, in connections
- * @param xdpMode how the data path is attached
- * @param replyInterfaces the interfaces where replies of targets arrive; empty to use the routing table
- * @param routeLocalnet whether {@code route_localnet} is set; empty to set it only if a target has a loopback address
- * @param pinPath the directory in bpffs for maps and links, which survive restarts
+ * @param xdpMode how the BPF programs are attached to interfaces
+ * @param replyInterfaces the interfaces on which the targets' replies arrive; empty to use the routing table
+ * @param routeLocalnet whether to set the {@code route_localnet} sysctl; if empty, it is set only if a target has a
+ *     loopback address
+ * @param pinPath the bpffs directory in which maps and links are pinned, so that they survive restarts
  * @param onStop what happens to the data path at SIGTERM
- * @param guards optional protections
- * @param control the settings of the control plane
  */
 public record Settings(
         boolean statsEnabled,
@@ -33,9 +32,10 @@ public record Settings(
         ControlPlane control) {
 
     /**
-     * Optional protections. They have a cost, so they are off by default.
+     * Optional security features. Each has a cost, so they are off by default.
      *
-     * @param protectTargets whether clients reach the targets' hosts only through listeners
+     * @param protectTargets whether to block client traffic that is addressed directly to a target instead of a
+     *     listener
      * @param hashSeed a secret that makes target selection unpredictable for clients; it must be the same on all nodes
      */
     public record Guards(boolean protectTargets, Optional<HashSeed> hashSeed) {
@@ -226,7 +226,7 @@ public record Settings(
         return with(other, hidden());
     }
 
-    /** The hidden fields: see {@link AnnotatedList}. */
+    /** Fields that were added after this record's release. {@link AnnotatedList} stores them with the cluster seeds. */
     private record Hidden(
             List<IpAddress> sourceAddresses, Bgp bgp, Map<String, List<String>> commands, boolean revisions) {
         static final Hidden NONE = new Hidden(List.of(), Bgp.DEFAULT, Map.of(), false);
@@ -236,7 +236,7 @@ public record Settings(
         return AnnotatedList.note(control.cluster().seeds(), Hidden.NONE);
     }
 
-    /** The default source addresses of proxies; empty if Weir chooses. */
+    /** Returns the default source NAT addresses of proxies. If the list is empty, Weir chooses the addresses. */
     public List<IpAddress> sourceAddresses() {
         return hidden().sourceAddresses();
     }
@@ -268,7 +268,7 @@ public record Settings(
         return with(control, new Hidden(sourceAddresses(), bgp(), Map.copyOf(other), revisions()));
     }
 
-    /** Whether the proxies and the common settings are kept as revisions, which the cluster shares. */
+    /** Whether the cluster replicates the proxies and the cluster-wide settings as numbered versions (revisions). */
     public boolean revisions() {
         return hidden().revisions();
     }
@@ -318,7 +318,7 @@ public record Settings(
         return values().hashCode();
     }
 
-    /** The values that define these settings. A record's generated methods would omit the hidden fields. */
+    /** Returns the values for equals and hashCode, including the fields that are not record components. */
     private List<Object> values() {
         return List.of(
                 statsEnabled,

@@ -15,11 +15,7 @@ public record SniRoute(String hostname, Group group, boolean sessionPersistence)
      */
     public static final int MAX_ROUTES = 16_384;
 
-    /**
-     * Normalizes the name.
-     *
-     * @throws IllegalArgumentException if it is not a valid server name
-     */
+    /** Normalizes the host name. Throws {@link IllegalArgumentException} if it is not a valid TLS server name. */
     public SniRoute {
         hostname = normalised(hostname);
     }

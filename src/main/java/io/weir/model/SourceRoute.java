@@ -15,7 +15,7 @@ public record SourceRoute(Source source, Group group, boolean sessionPersistence
 
         record Prefix(Cidr cidr) implements Source {
 
-            /** Faster than the record's generated method; see {@link IpAddress}. */
+            /** Written by hand because the record's generated method is slow until the JIT compiler optimizes it. */
             @Override
             public boolean equals(Object other) {
                 return this == other || other instanceof Prefix prefix && cidr.equals(prefix.cidr);

@@ -11,7 +11,9 @@ import java.util.stream.Collectors;
 /** Suggests the most similar known word. */
 public final class Spelling {
 
-    /** How many characters of a word are compared. This exceeds every real key, and bounds the cost of long input. */
+    /**
+     * The number of leading characters to compare. Every real key is shorter; the limit bounds the cost of long input.
+     */
     private static final int MAX_COMPARED = 64;
 
     private static final Map<String, String> SYNONYMS = Map.ofEntries(
@@ -30,8 +32,9 @@ public final class Spelling {
     private Spelling() {}
 
     /**
-     * Returns the most similar candidate. A candidate is preferred if the word is one of its hyphen-separated parts, or
-     * if both have the same parts in any order. Ties are broken by edit distance, then by position.
+     * Returns the candidate that is most similar to a word. Words are first compared by their hyphen-separated parts: a
+     * candidate is preferred if it contains the word as a part, or has the same parts in any order. Ties are broken by
+     * edit distance, then by position.
      */
     public static String nearest(String word, Collection<String> candidates) {
         String compared = word.substring(0, Math.min(word.length(), MAX_COMPARED));

@@ -1,11 +1,9 @@
 package io.weir.config.edn;
 
-/**
- * An error or a warning at one place of a configuration. Callers get errors as {@link io.weir.config.ConfigError}, with the same components.
- */
+/** A configuration error or warning with its location, the internal form of {@link io.weir.config.ConfigError}. */
 public record ConfigFinding(String path, int line, String message) {
 
-    /** One line, as compilers write it: {@code config.edn:12: path: message}. */
+    /** Formats the finding like a compiler message: {@code config.edn:12: path: message}. */
     public String render(String fileName) {
         StringBuilder text = new StringBuilder(fileName);
         if (line > 0) {

@@ -26,12 +26,11 @@ public final class ConfigFindings {
         }
     }
 
-    /** Whether further errors are only counted. Callers can then skip building expensive messages. */
+    /** Whether the limit on stored errors is reached, so that callers can skip building expensive messages. */
     public boolean isFull() {
         return errors.size() >= MAX_ERRORS;
     }
 
-    /** The errors in the order of the file. */
     public List<ConfigFinding> errors() {
         List<ConfigFinding> sorted = new ArrayList<>(errors);
         sorted.sort(Comparator.comparingInt(ConfigFinding::line));

@@ -50,7 +50,7 @@ public sealed interface Edn {
             entries = List.copyOf(entries);
         }
 
-        /** The first value of a keyword. */
+        /** Returns the value for a keyword key. If the key occurs more than once, returns its first value. */
         public Optional<Edn> find(String key) {
             return entries.stream()
                     .filter(entry ->

@@ -30,7 +30,9 @@ public final class EdnReader {
     /** The line of the first string that spans lines; 0 if there is none. */
     private int openString;
 
-    /** The preceding key, if the next token is a secret. Errors must not quote secrets, because they are logged. */
+    /**
+     * The name of the key just read, if its value is a secret. Errors are logged, so they must not quote that value.
+     */
     private Optional<String> secret = Optional.empty();
 
     private final Scanner scanner = Scanners.newScanner();
@@ -54,7 +56,7 @@ public final class EdnReader {
         try {
             return reader.document();
         } catch (SyntaxException wrong) {
-            // A missing quote swaps strings and non-strings in the rest of the file, so report it as the real cause.
+            // After a missing quote, all later strings are misparsed. Report the quote, which is the likely cause.
             throw reader.openString > 0 ? new SyntaxException(reader.openString, SyntaxHints.QUOTE) : wrong;
         }
     }
@@ -168,7 +170,7 @@ public final class EdnReader {
         };
     }
 
-    /** The scanner accepts any first character in a keyword's name, even a bracket or a blank. */
+    /** Returns a keyword's name after validating it, because the scanner accepts even a bracket after the colon. */
     private static String nameOf(Keyword keyword, int line) {
         String name = keyword.toString().substring(1);
         if (!name.chars().allMatch(character -> CharClassify.symbolConstituent((char) character))) {
@@ -236,7 +238,7 @@ public final class EdnReader {
         return new Edn.Table(entries, line);
     }
 
-    /** Reads :commands without quoting arguments in errors, which are logged and shown to read-only callers. */
+    /** Reads the value of :commands. Syntax errors do not quote the input, because arguments may be passwords. */
     private Form commands(int depth) {
         try {
             return form(depth);

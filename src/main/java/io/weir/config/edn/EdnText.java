@@ -7,7 +7,7 @@ import us.bpsm.edn.EdnSyntaxException;
 import us.bpsm.edn.parser.Parseable;
 import us.bpsm.edn.util.CharClassify;
 
-/** Feeds text to the scanner of edn-java and counts lines, which the library's own sources do not do. */
+/** An input source for the edn-java scanner that also counts lines. The library's input sources do not count them. */
 final class EdnText implements Parseable {
 
     /** The maximum token length. Only a broken or malicious file exceeds it, and huge numbers would parse slowly. */
@@ -57,7 +57,7 @@ final class EdnText implements Parseable {
         tokenStart = position;
     }
 
-    /** The token that was read last, as it is written. */
+    /** Returns the source text of the last token. */
     String token() {
         return text.substring(tokenStart, Math.min(position, text.length()));
     }
@@ -73,13 +73,13 @@ final class EdnText implements Parseable {
         return text.substring(tokenStart, end);
     }
 
-    /** Whether the current word sits directly between two quotes, which means that an earlier quote is missing. */
+    /** Whether the current word has a quote directly before and after it, a sign that an earlier quote is missing. */
     boolean isBetweenStrings() {
         int end = tokenStart + word().length();
         return tokenStart > 0 && text.charAt(tokenStart - 1) == '"' && end < text.length() && text.charAt(end) == '"';
     }
 
-    /** Whether the present token is the first of its line. */
+    /** Whether the current token is the first token on its line. */
     boolean beginsLine() {
         int before = tokenStart - 1;
         while (before >= 0 && (text.charAt(before) == ' ' || text.charAt(before) == '\t')) {
@@ -105,7 +105,7 @@ final class EdnText implements Parseable {
         return character == ',' || character >= '0' && character <= '9';
     }
 
-    /** The present line, from 1. */
+    /** Returns the current line number, counted from 1. */
     int line() {
         return line;
     }
@@ -113,7 +113,7 @@ final class EdnText implements Parseable {
     @Override
     public int read() {
         if (position >= text.length()) {
-            position = text.length() + 1; // one past the end, because unread steps back by one
+            position = text.length() + 1; // so that unread() moves back to the end, not before it
             return END_OF_INPUT;
         }
         if (position - tokenStart > MAX_TOKEN) {
@@ -142,7 +142,7 @@ final class EdnText implements Parseable {
         return character == '\n' || character == '\r';
     }
 
-    /** Whether a line ends with this character: LF, CR LF (at its LF) and CR alone. */
+    /** Whether the character at this index ends a line. In a CR LF pair, only the LF counts. */
     private boolean endsLine(int at) {
         char character = text.charAt(at);
         return character == '\n' || (character == '\r' && !text.startsWith("\n", at + 1));

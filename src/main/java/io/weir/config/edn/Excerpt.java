@@ -16,7 +16,7 @@ public final class Excerpt {
         return message(String.valueOf(refused.getMessage()));
     }
 
-    /** Like {@link #of(String)}, but with the longer limit for a whole message. */
+    /** Shortens a whole error message, for which the length limit is higher than for a quoted value. */
     static String message(String text) {
         return of(text, MAX_MESSAGE);
     }

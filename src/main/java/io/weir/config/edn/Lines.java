@@ -6,10 +6,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Finds the line in the file for the path of a value. */
+/** Maps the path of a configuration value, such as {@code proxies[0].name}, to its line number in the file. */
 public final class Lines {
 
-    /** For a configuration that was not read from a file. */
+    /** The instance for a configuration that was not read from a file, and so has no line numbers. */
     public static final Lines NONE = new Lines(new Edn.Table(List.of(), 0));
 
     /** One step of a path: a key, or an index in brackets. */
@@ -38,7 +38,7 @@ public final class Lines {
         return find(path, false);
     }
 
-    /** The path of a route's group, which ends in {@code target} or {@code targets}, whichever the file uses. */
+    /** Returns the path of a route's targets. The key is {@code target} or {@code targets}, whichever the file uses. */
     public String groupOf(String route) {
         return Paths.key(route, at(Paths.key(route, "target")) instanceof Edn.Nil ? "targets" : "target");
     }
@@ -67,7 +67,7 @@ public final class Lines {
                 : Optional.empty();
     }
 
-    /** The line of the first string that does not end on its line. */
+    /** Returns the line number of the first string that spans several lines. */
     public static Optional<Integer> openString(Edn document) {
         return switch (document) {
             case Edn.Foreign(String what, int line) when what.equals(SyntaxHints.OPEN_STRING) -> Optional.of(line);

@@ -7,10 +7,10 @@ import java.util.regex.Pattern;
 /** Detects that an invalid configuration is JSON or YAML, from its first characters, to give a helpful error. */
 public final class OtherFormat {
 
-    /** A key in quotes with a colon, at the start of an object. */
+    /** Matches the start of a JSON object: an opening brace, a quoted key and a colon. */
     private static final Pattern JSON = Pattern.compile("[\\s\\[]*+\\{\\s*+(\"[^\"\\n]*+\"\\s*+:)");
 
-    /** The first line that is not a comment: a key with a colon, or the start of a document. */
+    /** Matches a typical first line of YAML: a key followed by a colon, or the document marker "---". */
     private static final Pattern YAML = Pattern.compile("---|(?:- +)?+\"?[A-Za-z_][\\w.-]*+\"?:(?:\\s|$)");
 
     private OtherFormat() {}

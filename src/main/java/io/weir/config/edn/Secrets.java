@@ -6,13 +6,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Values that must not appear in errors, logs or API responses, because those have more readers than the file. */
+/** Identifies secret settings. They are kept out of errors, logs and API responses, which more people can read. */
 public final class Secrets {
 
     /** The settings whose values are secret. */
     public static final Set<String> PATHS = Set.of("settings.admin-api.api-key", "settings.hash-seed");
 
-    /** The setting whose programs may have passwords among their arguments. */
+    /** The path of the setting that lists external commands, whose arguments may contain passwords. */
     public static final String COMMANDS = "settings.commands";
 
     private static final Set<String> KEYS = PATHS.stream()

@@ -57,7 +57,7 @@ public record Span(String document, int start, int end, List<Span> items) {
         return document.charAt(start) == '[';
     }
 
-    /** The position of a map's key among its items. */
+    /** Returns the index of a key in this map's {@code items}. */
     public Optional<Integer> find(String key) {
         return IntStream.iterate(0, i -> isMap() && i < items.size(), i -> i + 2)
                 .filter(i ->
@@ -74,7 +74,7 @@ public record Span(String document, int start, int end, List<Span> items) {
         return start - 1 - document.lastIndexOf('\n', start - 1);
     }
 
-    /** The comments in a part of a text that begins outside a string. */
+    /** Returns the comments in a piece of EDN text. The piece must not start inside a string. */
     public static List<String> comments(String part) {
         return COMMENT.matcher(part)
                 .results()

@@ -1,5 +1,5 @@
 /**
- * Parses EDN text, or converts a JSON tree, to values with paths and line numbers, and collects their errors. The only
- * configuration keys that it knows are the secret ones, whose values errors must not quote.
+ * Parses EDN text, or converts a JSON tree, to values with paths and line numbers, and collects their errors. This
+ * package does not interpret configuration keys, except to keep secret values out of error messages.
  */
 package io.weir.config.edn;

@@ -7,14 +7,14 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * A predicate on connections, with the keys under which a {@link RuleList} indexes it.
+ * The condition of an imported rule: a predicate on connections, plus index keys for {@link RuleList}.
  *
- * @param keySets a connection can match only if it has at least one key from each set. A key is a prefix that contains
- *     the client, a server name, or {@code *.domain} for all names below a domain
+ * @param keySets the index keys. A connection can match only if it has a key from every set. A connection's keys are
+ *     the prefixes that contain its client, its server name, and {@code *.domain} for each parent domain
  */
 record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
 
-    /** Larger key sets are not indexed, because a long list that many rules share would take quadratic memory. */
+    /** The largest key set that is indexed. Indexing a long list that many rules share would take quadratic memory. */
     private static final int MAX_KEYS = 256;
 
     static Condition of(Predicate<Connection> test) {

@@ -7,17 +7,17 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A class of connections that all rules treat alike.
+ * A sample connection that stands for all connections that the imported rules cannot tell apart.
  *
- * @param clients a prefix, excluding any more specific prefix that a rule mentions
- * @param name the TLS server name, or {@code *.domain} for all subdomains that no rule mentions
+ * @param clients the client addresses: this prefix, minus any longer prefix that appears in a rule
+ * @param name the TLS server name, or {@code *.domain} for all subdomains that appear in no rule
  */
 record Connection(ImportedListener listener, Cidr clients, String name) {
 
     static final String NO_HELLO = "";
     static final String OTHER_NAME = "?";
 
-    /** The most specific of the prefixes that contains this connection's clients. */
+    /** Returns the longest prefix in {@code prefixes} that contains this connection's client addresses. */
     Optional<Cidr> within(Set<Cidr> prefixes) {
         return MatchKeys.enclosing(clients, clients.prefixLength(), prefixes);
     }

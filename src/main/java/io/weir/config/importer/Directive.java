@@ -7,10 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/**
- * A keyword with its values and an optional block of nested directives. The files of all three programs are parsed into
- * these.
- */
+/** A statement in a keepalived, HAProxy or nginx file: a keyword, its values and an optional nested block. */
 public final class Directive {
 
     private static final int EXCERPT = 70;
@@ -19,7 +16,6 @@ public final class Directive {
     public final List<String> words;
     public final List<Directive> block = new ArrayList<>();
 
-    /** @param words the keyword, followed by its values */
     Directive(Line line, List<String> words) {
         this.line = line;
         this.words = List.copyOf(words);

@@ -21,10 +21,10 @@ import java.util.stream.Collectors;
 final class Draft {
 
     /**
-     * A proxy to be generated.
+     * A Weir proxy that the import will generate.
      *
      * @param listeners every combination of the proxy's addresses, ports and protocols
-     * @param options the proxy keys that do not come from its pools
+     * @param options the proxy's configuration keys, except those derived from its server pools
      * @param files the prefix files that the proxy can refer to instead of copying their entries
      */
     record Service(
@@ -49,7 +49,7 @@ final class Draft {
     private final Map<String, Integer> serviceNames = new HashMap<>();
     private final Map<String, Integer> commandNames = new HashMap<>();
 
-    /** Adds a proxy for each group of listeners that can share one. */
+    /** Adds the proxies for a service. Listeners with the same routing and interface share a proxy where possible. */
     void add(
             Directive origin,
             String name,
@@ -183,7 +183,7 @@ final class Draft {
         return timing;
     }
 
-    /** Converts a slow-start time. Weir reaches the full weight after three steps. */
+    /** Converts a slow-start time to Weir's step length. Weir's slow start consists of three equal steps. */
     void slowStart(Directive origin, long millis) {
         settings.put("recovery-step-sec", String.valueOf(Math.min(millis / 3000, 3600)));
         remarks.differs(

@@ -61,7 +61,7 @@ final class Forms {
         return values.stream().map(value -> range(value.toString())).collect(Collectors.joining(" ", "[", "]"));
     }
 
-    /** @param entries the keys, with their values already as EDN */
+    /** Formats an EDN map. The values must already be formatted as EDN. */
     static String map(Map<String, String> entries) {
         return entries.entrySet().stream()
                 .map(entry -> ":" + entry.getKey() + " " + entry.getValue())

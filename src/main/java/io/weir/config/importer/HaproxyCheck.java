@@ -97,9 +97,9 @@ final class HaproxyCheck {
     }
 
     /**
-     * Converts HAProxy's timeouts to one total timeout. Without "timeout check", a check may take the whole interval.
-     * With it, the connect time is added, because "timeout check" starts only after connecting. A check that only
-     * connects ignores "timeout check".
+     * Computes Weir's single check timeout from HAProxy's timeouts. Without "timeout check", HAProxy allows a check the
+     * whole interval. "timeout check" starts only once the connection is established, so the connect timeout is added
+     * to it. HAProxy ignores "timeout check" for a check that only connects.
      */
     private static long timeout(Map<String, String> keys, long interval, Map<String, Long> timeouts) {
         Long answer = timeouts.get("check");
@@ -118,8 +118,9 @@ final class HaproxyCheck {
     }
 
     /**
-     * Sets :proxy-protocol where the defaults differ. HAProxy's check sends the server's PROXY header only if the check
-     * has no port or addr of its own. Weir's check sends it to any port that the proxy forwards to.
+     * Sets the check's :proxy-protocol key if Weir's default would differ from HAProxy's behavior. HAProxy sends the
+     * PROXY header only if the check has no "port" or "addr" option. Weir sends it to any port that the proxy forwards
+     * to.
      */
     private void proxyHeader(Server server, Map<String, String> options, Map<String, String> keys) {
         boolean hasHeader = options.containsKey("send-proxy") || options.containsKey("send-proxy-v2");
@@ -287,7 +288,7 @@ final class HaproxyCheck {
             keys.put(
                     "expect",
                     what.equals("string") ? Forms.payload(expected.getLast()) : Forms.regex(expected.getLast()));
-            if (!isFurther) { // HAProxy ignores the status if it only matches the body.
+            if (!isFurther) { // With only a body rule, HAProxy accepts any HTTP status.
                 keys.put("expected-codes", "[\"200-599\"]");
             }
         } else {

@@ -175,8 +175,8 @@ final class HaproxyConditions {
     }
 
     /**
-     * Reads a list of clients. A missing file is replaced by the placeholder 0.0.0.0, so that the proxy is still
-     * written and can be completed by hand.
+     * Reads an ACL file of client addresses. If the file is missing, returns the placeholder 0.0.0.0, so that the proxy
+     * is still generated and the operator can complete it.
      */
     private List<String> clients(Directive origin, String name) {
         try {
@@ -202,7 +202,7 @@ final class HaproxyConditions {
         try {
             matchKeys.files.put(path, patterns.stream().map(Cidr::parse).collect(Collectors.toSet()));
         } catch (IllegalArgumentException otherFormat) {
-            // Weir cannot read this format, so the entries are copied instead.
+            // Not every line is a plain prefix, so the proxy cannot refer to this file. Its entries are copied instead.
         }
         draft.remarks.differs(
                 origin, "unless the proxy names " + path + " as a :file, its entries are copied and do not follow it");

@@ -95,7 +95,7 @@ final class HaproxyFile {
         }
     }
 
-    /** Prepends the inherited defaults to a section. The map's key "" holds the latest defaults section. */
+    /** Prepends the inherited defaults to a section. {@code defaults} stores the latest defaults under the key "". */
     private void inherit(Directive section, Map<String, List<Directive>> defaults) {
         boolean isDefaults = section.keyword().equals("defaults");
         int from = section.words.lastIndexOf("from");
@@ -120,8 +120,8 @@ final class HaproxyFile {
     }
 
     /**
-     * Reports a section that only serves HAProxy's own pages. A monitor page needs a remark, because upstream routers
-     * or balancers may poll it.
+     * Reports a section that serves only HAProxy's built-in pages, such as statistics. A monitor page gets a warning,
+     * because upstream routers or balancers may poll it.
      */
     private void ownPage(Directive section) {
         if (!section.keyword().equals("backend")) {
@@ -135,13 +135,13 @@ final class HaproxyFile {
                         () -> remarks.meaningless(section));
     }
 
-    /** Whether a directive serves clients anything other than HAProxy's own pages. */
+    /** Whether a directive serves anything other than HAProxy's built-in pages, such as statistics. */
     private static boolean servesClients(Directive line, Set<String> ownPaths) {
         int action = line.keyword().equals("http-request") ? 1 : 0;
         return switch (line.wordOr(action, "")) {
             case "server", "server-template", "dispatch" -> true;
             case "redirect" -> !ownPaths.contains(line.wordOr(action + 2, ""));
-            // In a statistics section, a bare 4xx status only rejects all other paths.
+            // "return status 4xx" serves no content. Statistics sections use it to reject unknown paths.
             case "return" ->
                 !line.wordOr(2, "").equals("status") || !line.wordOr(3, "").startsWith("4");
             default -> false;
@@ -173,7 +173,9 @@ final class HaproxyFile {
                         .allMatch(backend -> backend != null && isStatistics(backend, 1));
     }
 
-    /** Returns the converted section. It is cached before it is read, because a listen section may refer to itself. */
+    /**
+     * Converts a section. The result is cached before it is filled in, because a listen section may refer to itself.
+     */
     private HaproxySection section(Directive section) {
         HaproxySection known = read.get(section);
         if (known == null) {

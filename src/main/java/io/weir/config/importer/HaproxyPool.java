@@ -194,7 +194,7 @@ final class HaproxyPool {
         }
     }
 
-    /** Called after the last directive, because most directives also apply to the servers above them. */
+    /** Completes the pool after its last directive is read, because most directives also apply to earlier servers. */
     void finish(Map<String, Long> timeouts, boolean isHttp) {
         pool.options.put("mode", ":full-nat");
         servers.forEach((server, options) ->
@@ -233,7 +233,7 @@ final class HaproxyPool {
         }
     }
 
-    /** Sets a key that HAProxy has per server but Weir has per proxy. An empty value omits the key. */
+    /** Converts a per-server HAProxy option to a per-proxy key, using the first server's value unless it is empty. */
     private void ofAll(String key, Function<Map<String, String>, String> value) {
         String first = servers.values().stream().findFirst().map(value).orElse("");
         servers.forEach((server, options) -> {
@@ -265,7 +265,7 @@ final class HaproxyPool {
                 }
             }
             case "uri", "url_param", "hdr" -> {
-                if (isHttp) { // In mode tcp HAProxy falls back to round robin.
+                if (isHttp) { // in TCP mode, HAProxy uses round robin instead of these algorithms
                     throw new Unsupported(Remarks.NO_HTTP);
                 }
             }

@@ -18,7 +18,7 @@ final class HaproxyRules {
     private final RuleList<Directive> backends = new RuleList<>();
     private final RuleList<String> servers = new RuleList<>();
 
-    /** The accept rules whose conditions Weir cannot evaluate, by phase. They matter only if a reject rule follows. */
+    /** The accept rules that Weir cannot evaluate, by HAProxy phase. They are harmless unless a reject rule follows. */
     private final Map<String, Map<Directive, String>> undecided = new LinkedHashMap<>();
 
     private final Remarks remarks;
@@ -90,7 +90,7 @@ final class HaproxyRules {
         if (Patterns.matches(action, "accept|reject|silent-drop")) {
             access(line.word(1), line, 3, !action.equals("accept"));
         } else if (Patterns.matches(action, "track-sc.*|capture|set-var.*|set-log-level|sc-.*")) {
-            remarks.meaningless(line); // These actions only store values; rules that use them are reported.
+            remarks.meaningless(line); // these actions only store values; any rule that reads them is reported
         } else {
             remarks.unknown(line);
         }
@@ -127,7 +127,7 @@ final class HaproxyRules {
         }
     }
 
-    /** Called after the last directive. */
+    /** Marks the unsupported accept rules as harmless if no reject rule followed them. Call it after the last rule. */
     void finish() {
         undecided.values().forEach(accepts -> accepts.keySet().forEach(remarks::meaningless));
     }

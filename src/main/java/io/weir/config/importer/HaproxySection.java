@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** A frontend, a backend or a listen section of HAProxy, with what it inherits. */
+/** An HAProxy frontend, backend or listen section, including the directives that it inherits from its defaults. */
 final class HaproxySection {
 
     private static final Set<String> MEANINGLESS = Remarks.keywords("""
@@ -43,8 +43,8 @@ final class HaproxySection {
     private final List<ImportedListener> listeners = new ArrayList<>();
     private final Map<String, String> options = new LinkedHashMap<>();
     /**
-     * Directives that need a remark only if the section has a listener. They are keyed by keyword, because a later line
-     * overrides an earlier one.
+     * Client-side directives, which are reported only if the section has a listener. The map is keyed by keyword,
+     * because a later line overrides an earlier one.
      */
     private final Map<String, Directive> ofClients = new LinkedHashMap<>();
 
@@ -83,7 +83,7 @@ final class HaproxySection {
             throw line.refusal("a frontend has no servers; move this line to a backend, or make the section a listen");
         }
         if (section.keyword().equals("backend") && Patterns.matches(line.keyword(), "bind|(use|default)_backend")) {
-            if (section.block.contains(line)) { // Inherited lines get no remark, because they are meant for frontends.
+            if (section.block.contains(line)) { // do not warn about inherited defaults, which are meant for frontends
                 remarks.differs(line, "HAProxy ignores this in a backend too; move it to a frontend, or remove it");
             }
             return;
@@ -171,7 +171,7 @@ final class HaproxySection {
 
     private void bind(Directive line, int first) {
         String device = "";
-        boolean isDual = true; // the default matches Linux's net.ipv6.bindv6only = 0
+        boolean isDual = true; // by default, Linux lets an IPv6 socket accept IPv4 too (bindv6only = 0)
         for (int i = first + 1; i < line.words.size(); i++) {
             String option = line.word(i);
             switch (option) {

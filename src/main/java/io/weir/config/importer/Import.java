@@ -15,19 +15,19 @@ import java.util.stream.Collectors;
 /** The result of converting another load balancer's configuration: Weir's file, and remarks about all differences. */
 public final class Import {
 
-    /** How a remark changes which clients or servers are served. */
+    /** The ways in which the imported configuration can behave differently from the original one. */
     public enum Effect {
         /** The original program answered some clients itself, with a status page or an error page. */
         OWN_PAGE,
-        /** A server on the balancer sees the client's address. */
+        /** A server that runs on the balancer's host now sees the client's address instead of a local address. */
         CLIENT_ADDRESS,
-        /** IPv4 clients are served by only one of the programs, or by fewer servers. */
+        /** Weir and the original program differ in whether they serve IPv4 clients, or in which servers do so. */
         IPV4_CLIENTS,
-        /** IPv6 clients are served by only one of the programs, or by fewer servers. */
+        /** Weir and the original program differ in whether they serve IPv6 clients, or in which servers do so. */
         IPV6_CLIENTS,
-        /** Clients that run on the balancer's own host are not served. */
+        /** Weir does not serve clients that run on the balancer's own host. */
         LOCAL_CLIENTS,
-        /** Server names that a pattern matches only in part take a different route. */
+        /** Some longer server names that matched the original pattern do not match Weir's route. */
         LONGER_NAMES,
         /** Clients are treated differently while a server is down. */
         SERVER_DOWN,
@@ -137,11 +137,7 @@ public final class Import {
         return dialect;
     }
 
-    /**
-     * The text of Weir's configuration file.
-     *
-     * @param settings additional settings, with their values as EDN
-     */
+    /** Returns the text of Weir's configuration file, with the additional {@code settings} (values in EDN). */
     public String configuration(Map<String, String> settings) {
         return text.text(settings);
     }
@@ -152,11 +148,9 @@ public final class Import {
     }
 
     /**
-     * keepalived's file, adapted for running with Weir instead of the imported program; empty if it has no VRRP
-     * instance.
+     * Adapts this host's keepalived file to work with Weir. Returns empty if the file has no VRRP instance.
      *
-     * @param hostFile keepalived's file on this host, which need not exist. It is not read if the imported file is
-     *     keepalived's
+     * @param hostFile the path of keepalived's file, which need not exist; ignored when importing from keepalived
      */
     public Optional<VrrpFile> vrrp(Path hostFile, Host host) throws UnreadableException {
         if (dialect == Dialect.KEEPALIVED || !Files.exists(hostFile)) {
@@ -180,7 +174,7 @@ public final class Import {
         throw new UnreadableException(beside.remarks.refusals());
     }
 
-    /** Whether the program may also serve web sites, which Weir does not take over. */
+    /** Whether the original program may also serve websites, which Weir cannot take over. */
     public boolean mayHaveSites() {
         return draft.mayHaveSites;
     }

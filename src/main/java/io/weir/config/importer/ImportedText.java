@@ -71,12 +71,12 @@ final class ImportedText {
         }
     }
 
-    /** @param further additional settings, with their values as EDN */
+    /** Generates the file, with the additional settings in {@code further} (values in EDN). */
     String text(Map<String, String> further) {
         List<Remarks.Remark> general = new ArrayList<>();
         Map<Draft.Service, List<Remarks.Remark>> remarks = new IdentityHashMap<>();
         for (List<Remarks.Remark> same : Remarks.grouped(draft.remarks.all())) {
-            // A breaking remark is repeated above every affected proxy, because each of them needs an edit.
+            // A warning about several proxies appears once at the top. An error is repeated above each proxy to fix.
             boolean isGeneral = same.getFirst().severity() == Remarks.Severity.DIFFERS
                     && same.stream().anyMatch(remark -> !isInSameProxy(remark, same.getFirst()));
             for (Remarks.Remark remark : same) {

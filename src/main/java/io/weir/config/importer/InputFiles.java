@@ -29,7 +29,7 @@ final class InputFiles {
 
     private static final int MAX_BYTES = 32 << 20;
     private static final int MAX_FILES = 20_000;
-    /** The directive limit. Each takes about a kilobyte of heap, and the largest runnable configuration has fewer. */
+    /** The maximum number of directives. Each takes about 1 KB of heap. No configuration that Weir can run has more. */
     private static final int MAX_DIRECTIVES = 250_000;
     /** The line limit, which allows for two prefix lists of the maximum size. */
     private static final int MAX_LINES = 2 * Prefixes.MAX + MAX_DIRECTIVES;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
-/** Input that the original program would refuse too. */
+/** Thrown for input that keepalived, HAProxy or nginx would itself reject. */
 final class InvalidInput extends RuntimeException {
 
     private static final long serialVersionUID = 1;

@@ -39,8 +39,8 @@ final class KeepalivedMacros {
     }
 
     /**
-     * Whether a line ends in a backslash outside a comment. In a Shift JIS or GBK comment, that byte can be the second
-     * half of a character.
+     * Whether a line ends in a backslash outside a comment. Comments are excluded because in Shift JIS and GBK text,
+     * the second byte of a character can equal a backslash.
      */
     static boolean endsInBackslash(String text) {
         return text.stripTrailing().endsWith("\\")

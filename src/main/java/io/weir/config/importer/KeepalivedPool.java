@@ -22,8 +22,8 @@ final class KeepalivedPool {
             mh-fallback flag-1 flag-3 log_all_failures nb_get_retry""");
 
     /**
-     * Common keywords, for typo detection. An unknown keyword that is one edit away from these is reported as a typo.
-     * Any other may come from a fork of keepalived, and gets a breaking remark.
+     * Common keywords, for detecting typos. An unknown keyword that is one edit away from one of these is reported as a
+     * typo. Other unknown keywords may come from a fork of keepalived, so they are reported as unsupported.
      */
     private static final List<String> USUAL = List.of(
             "weight",
@@ -42,10 +42,10 @@ final class KeepalivedPool {
     private final Map<String, Directive> groups;
     private final Pool pool;
     private final KeepalivedCheck check;
-    /** The branches of the notify script's {@code case}, one for each notify_up and notify_down. */
+    /** The shell {@code case} branches of the generated notify script, one per notify_up or notify_down line. */
     private final Map<Directive, String> notices = new LinkedHashMap<>();
 
-    /** @param groups the top-level blocks, by keyword and name */
+    /** @param groups the top-level blocks of the keepalived file, keyed by "keyword name" */
     KeepalivedPool(Draft draft, Directive virtual, String name, Map<String, Directive> groups) {
         this.draft = draft;
         this.remarks = draft.remarks;
@@ -170,7 +170,7 @@ final class KeepalivedPool {
         }
     }
 
-    /** Converts laddr_group_name, the full NAT source addresses of DPVS and other forks of keepalived. */
+    /** Converts laddr_group_name, which lists the full NAT source addresses in keepalived forks such as DPVS. */
     private void sources(Directive line) {
         Directive group = groups.get("local_address_group " + line.word(1));
         List<IpAddress> addresses = group == null
@@ -288,7 +288,7 @@ final class KeepalivedPool {
         pool.options.put("session-persistence", Forms.map(keys));
     }
 
-    /** Converts a quorum, a minimum sum of weights. The import uses it only to decide when the sorry server is used. */
+    /** Converts keepalived's quorum (a minimum total weight) to :min-targets, if there is a sorry_server. */
     private void quorum(Directive line) {
         int lightest = virtual.all("real_server")
                 .mapToInt(real -> real.all("weight")

@@ -127,7 +127,7 @@ public final class KeepalivedReader {
         } else {
             readFiles.run();
         }
-        // A caller of unexpanded() must see an include with extra words, because only the first word was followed.
+        // Comment out the include line. Outside an import, keep it if it has extra words, which were not followed.
         if (!files.isEmpty() && (macros.isPresent() || include.words.size() == 2)) {
             text.set(at, "# The lines of: " + text.get(at).strip());
         }
@@ -159,9 +159,7 @@ public final class KeepalivedReader {
         add(line, words);
     }
 
-    /**
-     * Handles a // comment as keepalived does: it ignores the extra words, but a brace after them still opens a block.
-     */
+    /** Skips a "//" comment. As in keepalived, a brace at the end of the comment still opens a block. */
     private void slashComment(Line line, List<String> before, String lastToken) {
         draft.remarks.differs(
                 new Directive(line, List.of("//")),

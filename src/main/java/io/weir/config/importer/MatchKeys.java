@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The client prefixes and server names that the rules mention. The rules treat all other clients and names alike, so
- * {@link Routing} tests only one representative.
+ * The client prefixes and server names that appear in the imported rules. The rules cannot distinguish any other
+ * clients or names, so {@link Routing} tests one sample in place of all of them.
  */
 final class MatchKeys {
 
@@ -56,7 +56,7 @@ final class MatchKeys {
         return Integer.bitCount(bits);
     }
 
-    /** The most specific of the prefixes that contains {@code inner} and has at most {@code maxLength} bits. */
+    /** Returns the longest prefix in {@code prefixes} that contains {@code inner}, up to {@code maxLength} bits. */
     static Optional<Cidr> enclosing(Cidr inner, int maxLength, Set<Cidr> prefixes) {
         for (int length = maxLength; length >= 0; length--) {
             Cidr outer = new Cidr(inner.address(), length);

@@ -33,7 +33,7 @@ record NamePattern(String domain, boolean itself, boolean below) {
         return new NamePattern(normalised(Patterns.without(end, "^\\.")), !end.startsWith("."), true);
     }
 
-    /** Converts a regular expression that only matches a literal name or suffix, as most of them do. */
+    /** Converts a regular expression for a literal name or suffix. Throws {@link Unsupported} for any other. */
     static NamePattern regex(String expression, Consumer<String> difference) {
         Matcher parts = PLAIN_REGEX.matcher(expression);
         if (!parts.matches()) {
@@ -54,13 +54,13 @@ record NamePattern(String domain, boolean itself, boolean below) {
                 return SniRoute.normalised(name);
             }
         } catch (IllegalArgumentException none) {
-            // Fall through to the same error as for a wildcard.
+            // An invalid name gets the same error as a wildcard, below.
         }
         throw new Unsupported("'" + name
                 + "' is no name that a client sends; write whole names, or the end of names in the program's way");
     }
 
-    /** The domain, {@code *.domain}, or both. */
+    /** Returns the SNI route names for this pattern: the domain, {@code *.domain}, or both. */
     List<String> keys() {
         return !below ? List.of(domain) : itself ? List.of(domain, "*." + domain) : List.of("*." + domain);
     }

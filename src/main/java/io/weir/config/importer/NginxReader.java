@@ -94,7 +94,7 @@ final class NginxReader {
             isInHttp = wasInHttp;
         }
 
-        /** Reads up to the semicolon or the opening brace. */
+        /** Reads one directive, up to its semicolon or opening brace. */
         private Directive directive() {
             Line start = new Line(file, line);
             draft.files.countDirective(start);
@@ -127,7 +127,7 @@ final class NginxReader {
             return word.toString();
         }
 
-        /** The brace of a variable such as <code>${name}</code> opens no block. */
+        /** Whether the next character ends a word. The brace in a variable such as <code>${name}</code> does not. */
         private boolean endsWord() {
             char next = text.charAt(at);
             return Character.isWhitespace(next) || next == ';' || (next == '{' && text.charAt(at - 1) != '$');

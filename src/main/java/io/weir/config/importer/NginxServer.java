@@ -19,7 +19,7 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
-/** A {@code server} block of nginx's stream module, with what it inherits. */
+/** A {@code server} block of nginx's stream module, including the directives that it inherits. */
 final class NginxServer {
 
     private static final Pattern MEANINGLESS = Pattern.compile("""
@@ -219,10 +219,10 @@ final class NginxServer {
     }
 
     /**
-     * Adds this server's proxies. Since nginx 1.25.5, servers can share a socket, and its default server dispatches
-     * connections by server name.
+     * Adds the proxies for this server block. Since nginx 1.25.5, several blocks can share a socket. The socket's
+     * default server then dispatches connections by TLS server name.
      *
-     * @param sharers the servers of each socket, the default one first
+     * @param sharers the server blocks of each socket, starting with its default server
      */
     void addService(Map<Object, List<NginxServer>> sharers) {
         if (!isRead) {

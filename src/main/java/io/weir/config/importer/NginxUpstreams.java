@@ -17,11 +17,7 @@ import java.util.stream.Stream;
 /** The {@code upstream} blocks of nginx, and the single servers that {@code proxy_pass} names. */
 final class NginxUpstreams {
 
-    /**
-     * The settings of a server block that affect its pool.
-     *
-     * @param tries the most servers that a connection tries; 0 for all
-     */
+    /** The settings of a server block that affect its upstream. {@code tries} limits the attempts; 0 means no limit. */
     record Use(boolean isUdp, int tries, Optional<Directive> healthCheck) {}
 
     private final Draft draft;
@@ -139,7 +135,7 @@ final class NginxUpstreams {
         }
     }
 
-    /** Converts a server line. Its max_fails and fail_timeout are added to {@code breakers} as a circuit breaker. */
+    /** Converts a server line, and adds the circuit breaker for its max_fails and fail_timeout to {@code breakers}. */
     private Server member(Directive line, Set<String> breakers) {
         Server server = server(line, line.word(1));
         int maxFails = 1;

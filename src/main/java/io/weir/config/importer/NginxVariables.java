@@ -18,7 +18,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Converts the variables that select an nginx upstream. Each becomes a function of the connection. */
+/** Converts each nginx variable that selects an upstream to a function from a connection to the variable's value. */
 final class NginxVariables {
 
     private static final Pattern VARIABLE = Pattern.compile("\\$(?:\\{(\\w+)}|(\\w+))");

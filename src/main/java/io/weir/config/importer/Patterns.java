@@ -17,7 +17,7 @@ final class Patterns {
         return COMPILED.computeIfAbsent(regex, Pattern::compile).matcher(text).matches();
     }
 
-    /** The text without the first match. */
+    /** Removes the first match of a regular expression from the text. */
     static String without(String text, String regex) {
         return COMPILED.computeIfAbsent(regex, Pattern::compile).matcher(text).replaceFirst("");
     }

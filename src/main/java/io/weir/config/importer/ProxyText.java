@@ -33,7 +33,7 @@ final class ProxyText {
             "proxy-protocol",
             "algorithm",
             "session-persistence");
-    /** The keys that affect what servers see, not just balancing. All pools of a proxy must agree on them. */
+    /** The keys that change the traffic that servers receive. All pools of a proxy must agree on their values. */
     private static final Set<String> VITAL = Set.of("mode", "source-addresses", "proxy-protocol", "on-unhealthy");
 
     private static final List<String> TIMING =
@@ -69,9 +69,9 @@ final class ProxyText {
     }
 
     /**
-     * The health check keys that all targets share, which can be written once on the proxy. A target with its own :type
-     * does not inherit :send, :expect, :steps or :command, so these are shared only together with :type. Likewise,
-     * interval and timeout are shared only as a pair.
+     * Returns the health check keys that are equal for all targets, and can be written once on the proxy. :send,
+     * :expect, :steps and :command are returned only together with :type, because a target with its own :type does not
+     * inherit them. The interval and the timeout are returned only as a pair.
      */
     private static Map<String, String> common(List<Map<String, String>> checks) {
         Map<String, String> common = new LinkedHashMap<>(checks.getFirst());
@@ -109,7 +109,7 @@ final class ProxyText {
         if (routing.byName().isEmpty()) {
             keys.remove("hello-timeout-ms");
         }
-        // The other programs refuse clients while no server is up, but by default Weir tries the failed servers.
+        // keepalived, HAProxy and nginx refuse clients while all servers are down. Weir must be told to do so.
         if (isChecked
                 || routing.defaultPool().isEmpty()
                 || Stream.of(routing.bySource(), routing.byName())
@@ -128,8 +128,8 @@ final class ProxyText {
     }
 
     /**
-     * Whether to set :local-clients. The original served local programs if it used a socket, or IPVS in NAT mode. A
-     * listener on lo serves them without the key.
+     * Whether the proxy needs :local-clients. HAProxy, nginx and IPVS in NAT mode all serve clients on the same host.
+     * Weir does so without that key only for a listener on the loopback interface.
      */
     private boolean servesLocalClients(String mode) {
         ImportedListener first = service.listeners().getFirst();
@@ -194,8 +194,8 @@ final class ProxyText {
     }
 
     /**
-     * The deny list. Weir's {@code :local} listens on both address families, so if the original listened on only one,
-     * the other is denied.
+     * Returns the prefixes for :deny. Weir's {@code :local} address listens on both IPv4 and IPv6. If the original
+     * program listened on only one address family, the other family is added to the list.
      */
     private List<Cidr> denied() {
         List<Cidr> denied = routing.deny();
@@ -222,8 +222,8 @@ final class ProxyText {
     }
 
     /**
-     * Merges the options of all pools, because Weir sets most of them per proxy. In a conflict the default pool wins if
-     * it has several servers, and otherwise the largest pool.
+     * Merges the options of all pools, because Weir sets most options per proxy. If pools disagree, the default pool's
+     * value is used. If the default pool has only one server, the largest pool's value is used instead.
      */
     private Map<String, String> options() {
         Pool leading = routing.defaultPool()
@@ -243,7 +243,7 @@ final class ProxyText {
                     leading.origin,
                     "with routes by server name a client's server is computed, not stored, so some clients move when servers change");
         }
-        // Hash-based persistence on a proxy covers only its default group; each route has its own key for it.
+        // ":session-persistence true" on a proxy applies only to its default targets, so use the default pool's value.
         if (!isStored(leading) || !routing.byName().isEmpty()) {
             options.compute(
                     "session-persistence",
@@ -270,7 +270,7 @@ final class ProxyText {
         return pool.options.containsKey("session-persistence");
     }
 
-    /** Writes a prefix list. If it equals a file's content, names the file, so that later updates apply. */
+    /** Writes a prefix list. A list that equals an input file is written as a reference, so edits to the file apply. */
     private void clients(String key, List<Cidr> prefixes, Map<String, String> keys) {
         if (prefixes.isEmpty()) {
             return;
@@ -325,7 +325,7 @@ final class ProxyText {
 
     private String targets(Optional<Pool> pool, String lineBreak) {
         if (pool.isEmpty()) {
-            // A group cannot be empty, so refuse clients with one target of weight 0.
+            // Weir requires at least one target, so write a target with weight 0 to refuse these clients.
             Map<String, String> keys = address(pools.getFirst().servers.getFirst());
             keys.put("weight", "0");
             return "; These clients are refused, because the target has no weight."

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Collects the remarks about directives that cannot be imported exactly. */
+/** Collects remarks: the warnings and errors about directives that cannot be imported exactly. */
 final class Remarks {
 
     enum Severity {
@@ -48,13 +48,13 @@ final class Remarks {
         remarks.add(new Remark(about, Severity.DIFFERS, text));
     }
 
-    /** Adds a remark about a difference in which clients or servers are served. */
+    /** Warns that a directive behaves differently in Weir, and records the kind of difference. */
     void differs(Directive about, Effect effect, String text) {
         differs(about, text);
         affects(about, effect);
     }
 
-    /** Records a directive's effect without adding a remark, for directives that are reported elsewhere. */
+    /** Records how a directive changes behavior, without adding a warning. */
     void affects(Directive about, Effect effect) {
         effects.add(Map.entry(about, effect));
     }

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 /**
  * The routes of a listener, in Weir's terms. An empty pool means that connections are refused.
  *
- * <p>The other programs try their rules in order, whereas in Weir the most specific prefix or name wins. So rules are
+ * <p>HAProxy and nginx try their rules in order, whereas in Weir the most specific prefix or name wins. So rules are
  * not translated one by one. Instead they are evaluated for one sample connection per client prefix and server name,
  * and the results become routes.
  *
@@ -32,7 +32,7 @@ record Routing(
 
     private static final long MAX_KINDS = 1_000_000;
 
-    /** The rules of a service. */
+    /** The imported rules of a service, which select the server pool for a connection. */
     interface Rules {
         Optional<Pool> poolOf(Connection connection);
     }
@@ -108,8 +108,8 @@ record Routing(
                 }
             }
             Map<String, Optional<Pool>> byName = byName();
-            // An :allow list denies all other clients, so it is used only if an allowed prefix lies inside a refused
-            // one.
+            // An :allow list denies all unlisted clients. Use it only if an allowed prefix is nested in a denied
+            // prefix.
             boolean hasAllow = served.stream()
                     .anyMatch(prefix -> parent(prefix, clients)
                             .filter(outer -> !served.contains(outer))

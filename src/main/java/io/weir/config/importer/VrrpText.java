@@ -59,8 +59,8 @@ final class VrrpText {
     }
 
     /**
-     * Adapts keepalived's file when it is itself being imported. Empty if it has no VRRP instance, in which case
-     * keepalived is no longer needed.
+     * Removes the imported virtual servers from keepalived's file, and adds Weir's lines. Returns empty if the file has
+     * no VRRP instance, in which case keepalived is no longer needed.
      */
     Optional<VrrpFile> withoutIpvs(List<Directive> top) {
         if (instances(top).isEmpty()) {
@@ -72,9 +72,9 @@ final class VrrpText {
     }
 
     /**
-     * Adapts the file when another program's file is imported. Empty if this file has no VRRP instance.
+     * Adapts keepalived's file when Weir replaces HAProxy or nginx. Returns empty if the file has no VRRP instance.
      *
-     * @param stopped the program that Weir replaces; empty if it keeps running
+     * @param stopped the replaced program, which keepalived must stop tracking; empty if the program keeps running
      */
     Optional<VrrpFile> withoutTracking(Optional<String> stopped, List<Directive> top) {
         if (instances(top).isEmpty()) {
@@ -114,8 +114,8 @@ final class VrrpText {
     }
 
     /**
-     * Removes these names from a tracking block. The whole block is rewritten, because entries may share a line with
-     * its braces.
+     * Removes the named entries from a track_script or track_process block. The whole block is rewritten, because an
+     * entry may be on the same line as a brace.
      */
     private void untrack(Directive block, Set<String> names) {
         if (block.block.stream().noneMatch(entry -> names.contains(entry.keyword()))) {
@@ -163,11 +163,11 @@ final class VrrpText {
     }
 
     /**
-     * Adds the weir-vips script. It makes the VIPs that only Weir's configuration has follow the first VIP of this
-     * file. keepalived allows one notify script per state, so if the file already has one, these VIPs move only at the
-     * next periodic run of weir-vips, within a second.
+     * Adds the weir-vips script to keepalived's file. The script moves any VIP that is missing from this file to the
+     * host that has the file's first VIP. keepalived allows only one notify script per state. If the file already has
+     * one, those VIPs move at the next periodic run of weir-vips instead, within a second.
      *
-     * @return the instance that must track the script; empty if the file has no address
+     * @return the VRRP instance that must track the script; empty if the file has no address
      */
     private Optional<Directive> moveNewVips(List<Directive> instances) {
         String command = instances.stream()
@@ -199,7 +199,7 @@ final class VrrpText {
                 });
     }
 
-    /** Removes the IPVS configuration, except virtual servers that were not imported and what they need. */
+    /** Removes the IPVS configuration. Virtual servers that could not be imported stay, with the blocks they use. */
     private void removeIpvs(List<Directive> top) {
         Set<Directive> carried =
                 draft.services.stream().map(Draft.Service::origin).collect(Collectors.toSet());
@@ -244,7 +244,7 @@ final class VrrpText {
         }
     }
 
-    /** Whether the file runs scripts. If so, enable_script_security is not added, as it could disable them. */
+    /** Whether the file runs any scripts. Adding enable_script_security to such a file could disable them. */
     private static boolean hasScripts(List<Directive> top) {
         return top.stream()
                 .filter(block -> !KeepalivedVirtualServers.isOfIpvs(block))
@@ -272,7 +272,7 @@ final class VrrpText {
         }
     }
 
-    /** The tracking scripts and processes that mention the program, and would fail once it is stopped. */
+    /** Returns the vrrp_script and vrrp_track_process blocks that mention a program, and so fail once it stops. */
     private static List<Directive> trackersOf(String program, List<Directive> top) {
         return definitions(top)
                 .filter(definition -> Stream.concat(Stream.of(definition), definition.block.stream())
@@ -281,7 +281,7 @@ final class VrrpText {
                 .toList();
     }
 
-    /** The scripts and tracked processes that are neither Weir's nor in {@code known}. */
+    /** Returns the vrrp_script and vrrp_track_process blocks, except Weir's own and those in {@code known}. */
     private static List<Directive> otherTrackers(List<Directive> known, List<Directive> top) {
         return definitions(top)
                 .filter(definition ->
@@ -295,8 +295,8 @@ final class VrrpText {
     }
 
     /**
-     * Estimates the failover time. A backup waits for 3 + (256 - priority) / 256 advert intervals (RFC 5798, section
-     * 6.1), which is 3.6 at priority 100.
+     * Returns a note with the estimated failover time. A VRRP backup takes over after 3 + (256 - priority) / 256 advert
+     * intervals (RFC 5798, section 6.1), which is 3.6 intervals at priority 100.
      */
     private static Optional<String> failoverPause(List<Directive> instances) {
         return instances.stream()

@@ -9,7 +9,6 @@ import io.weir.model.AdminApi.Tls;
 import java.util.List;
 import java.util.Optional;
 
-/** The keys of {@code :admin-api}. */
 final class AdminApiKeys {
 
     private static final Structure<Tls> TLS = Structure.of("write a map of :cert and :key", keys -> {

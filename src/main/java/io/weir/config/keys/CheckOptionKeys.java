@@ -21,8 +21,8 @@ import java.util.regex.PatternSyntaxException;
 import java.util.stream.Collectors;
 
 /**
- * The keys for what a health check sends and expects. A check with an explicit {@code :type} does not inherit them from
- * the defaults.
+ * Declares the configuration keys that define a health check's request and expected response. A check that sets its own
+ * {@code :type} does not inherit these keys from the default check.
  */
 final class CheckOptionKeys {
     private static final Set<Type> DIALOGUES = EnumSet.of(Type.TCP, Type.TLS, Type.UDP);

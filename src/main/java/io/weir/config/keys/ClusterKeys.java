@@ -17,7 +17,6 @@ import io.weir.model.Proxy;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** The keys of {@code :cluster}. */
 public final class ClusterKeys {
 
     public static final Structure<Cluster> STRUCTURE = Structure.of(
@@ -57,7 +56,7 @@ public final class ClusterKeys {
                         gossip(atStart.part(Cluster::gossip)),
                         detection(atStart.part(Cluster::detection)),
                         sync(keys.part(Cluster::sync)),
-                        // Adding or removing the keyring needs a restart, because it would split a running cluster.
+                        // Turning encryption on or off needs a restart, because doing so live would split the cluster.
                         keys.restart(Restart.OF_FIRST_AND_LAST)
                                 .key("keyring-file", "file of the keys that encrypt the traffic")
                                 .maybe(Kind.path(), "none", Cluster::keyringFile),
@@ -147,7 +146,7 @@ public final class ClusterKeys {
         return written.map(OptionalInt::of).orElseGet(OptionalInt::empty);
     }
 
-    /** An address with a port, or a host name with a port. */
+    /** Parses a seed peer, written as {@code address:port} or {@code hostname:port}. */
     public static Seed seed(String text) {
         int colon = text.lastIndexOf(':');
         boolean name = colon > 0

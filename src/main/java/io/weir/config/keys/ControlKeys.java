@@ -11,7 +11,7 @@ import io.weir.model.ControlPlane.Rate;
 import io.weir.model.ControlPlane.RateLimits;
 import java.util.Optional;
 
-/** The keys of the small sections in {@code :settings}. */
+/** Declares the keys of the small maps in {@code :settings}, such as {@code :load-balancing}. */
 public final class ControlKeys {
 
     static final Structure<LoadBalancing> LOAD_BALANCING = Structure.of(

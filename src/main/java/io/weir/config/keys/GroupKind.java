@@ -26,17 +26,17 @@ import java.util.stream.Collectors;
 /** Reads and writes the targets of a group: a string or a map for one target, a vector for several. */
 public final class GroupKind implements Kind<Group> {
 
-    /** An instance for writing and for the JSON schema only. Reading needs the proxy's actual defaults. */
+    /** An instance that is not tied to a proxy. It lacks the proxy's defaults, so it must not be used for parsing. */
     public static final GroupKind ANY = new GroupKind(HealthCheck.DEFAULT, List.of());
 
     private final Kind<HealthCheck> healthCheck;
     private final List<PortRange> listener;
 
     /**
-     * Creates the reader for the groups of one proxy.
+     * Creates the parser for the target lists of one proxy.
      *
-     * @param healthDefaults the defaults for a target's own {@code :health-check}
-     * @param listener the listener's ports if it has several, in which case targets need no port
+     * @param healthDefaults the default values for a target's {@code :health-check}
+     * @param listener the proxy's ports if it listens on several, in which case a target may omit its port
      */
     public GroupKind(HealthCheck healthDefaults, List<PortRange> listener) {
         this.healthCheck = HealthCheckKeys.STRUCTURE.over(healthDefaults);
@@ -70,7 +70,7 @@ public final class GroupKind implements Kind<Group> {
         return JsonSchema.reference("Targets");
     }
 
-    /** The JSON schema that is referred to as {@code Targets}. */
+    /** Returns the definition of the JSON schema named {@code Targets}. */
     public static Map<String, Object> definition() {
         Map<String, Object> one = Map.of("oneOf", List.of(JsonSchema.type("string"), TargetKeys.STRUCTURE.schema()));
         Map<String, Object> several =

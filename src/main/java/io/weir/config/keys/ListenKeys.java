@@ -54,8 +54,8 @@ public final class ListenKeys {
             .named("Listen", Map.of("oneOf", JsonSchema.either("port", "ports")));
 
     /**
-     * The limit for single-port and range listeners together. It is checked before they are created, because a small
-     * file can describe millions of combinations of interface and port.
+     * The maximum number of listeners, for single ports and port ranges combined. The count is checked before any
+     * listener is created, because a small file can describe millions of interface and port combinations.
      */
     public static final int MAX_LISTENERS = 2 * Listen.MAX_LISTENERS;
 
@@ -85,7 +85,7 @@ public final class ListenKeys {
         if ((keys.has("address") || keys.has("addresses")) && addresses.isEmpty()
                 || keys.has("interfaces") && interfaces.isEmpty()
                 || keys.has("protocols") && protocols.isEmpty()) {
-            // Skip the listener: with the invalid key ignored, it would match too much and cause false conflicts.
+            // Drop the listener. Without the invalid key it would match more traffic, and cause false conflict errors.
             return Optional.empty();
         }
         Set<Protocol> taken = Set.copyOf(protocols.orElse(List.of(Protocol.values())));

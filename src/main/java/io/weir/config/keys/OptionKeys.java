@@ -39,7 +39,7 @@ final class OptionKeys {
                         .orElse(fallback));
     }
 
-    /** @param otherwise what a missing key means, for the manual */
+    /** Reads an option that has no default value. {@code otherwise} tells the manual what a missing key means. */
     <T> Optional<T> maybe(
             String name, String meaning, Kind<T> kind, String otherwise, ProxyOption<Optional<T>> option) {
         return set(option, keys.key(name, meaning).maybe(kind, otherwise, proxy -> proxy.option(option)));
@@ -50,7 +50,7 @@ final class OptionKeys {
         return value;
     }
 
-    /** The proxy with all options that were read. */
+    /** Returns a copy of the proxy with all parsed options set. */
     Proxy applied(Proxy plain) {
         Proxy proxy = plain;
         for (UnaryOperator<Proxy> option : read) {

@@ -19,13 +19,13 @@ final class PortKinds {
 
     private static final Kind<Integer> PORT = Kind.port();
 
-    /** One port or a range. */
+    /** Parses a single port or a port range. */
     static final Kind<PortRange> RANGE = Kind.of(PortKinds::range, PortKinds::write, () -> {
         Map<String, Object> text = JsonSchema.type("string", "pattern", "^[0-9]+-[0-9]+$");
         return Map.of("oneOf", List.of(PORT.schema(), text));
     });
 
-    /** Several ports or ranges that do not overlap. */
+    /** Parses a vector of ports and port ranges that do not overlap. */
     static final Kind<List<PortRange>> SEVERAL = Kind.atLeastOne(distinct(), RANGES);
 
     private PortKinds() {}

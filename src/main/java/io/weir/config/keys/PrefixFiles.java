@@ -19,10 +19,10 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 
-/** The files of {@code :allow} and {@code :deny}. Parsing a configuration reads them, unless the caller supplies their content. */
+/** Loads the prefix files that {@code :allow} and {@code :deny} refer to, while a configuration is parsed. */
 public final class PrefixFiles {
 
-    /** The file size limit. It fits the largest list of IPv6 prefixes with a comment on each line. */
+    /** The maximum file size. It is enough for the longest allowed IPv6 list with a comment on each line. */
     private static final int MAX_BYTES = 64 << 20;
 
     private static final Pattern SECOND_PREFIX = Pattern.compile(";\\s*[0-9a-fA-F]*[.:][0-9a-fA-F.:/]+(;.*)?");
@@ -32,9 +32,8 @@ public final class PrefixFiles {
     private PrefixFiles() {}
 
     /**
-     * Parses a configuration with lists from another source.
-     *
-     * @param source returns the content of a file. It is called once for each file, and may throw {@link IllegalArgumentException} with a message for the operator
+     * Runs {@code parsing}, taking the content of prefix files from {@code source} instead of the disk. The source is
+     * called once per file, and may throw {@link IllegalArgumentException} with a message for the operator.
      */
     public static <T> T from(Function<Path, Prefixes> source, Supplier<T> parsing) {
         Map<Path, Prefixes> known = new HashMap<>();
@@ -43,7 +42,7 @@ public final class PrefixFiles {
                 .call(parsing::get);
     }
 
-    /** Parses a configuration without reading the files of its lists. */
+    /** Runs {@code parsing} without loading any prefix files. */
     public static <T> T unread(Supplier<T> parsing) {
         return ScopedValue.where(SOURCE, UnaryOperator.identity()).call(parsing::get);
     }

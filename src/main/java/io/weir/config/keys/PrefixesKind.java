@@ -23,7 +23,7 @@ final class PrefixesKind {
                     Kind.parsed(Cidr::parse, "write a prefix or an address as a string"), ALLOWED)
             .as(Prefixes::of, Prefixes::all);
 
-    /** A list given as a file. Its checksum is written too, so that a reload can detect that the file has changed. */
+    /** The form {@code {:file "path"}}. The output includes a checksum, so a reload can detect a changed file. */
     private static final Kind<Prefixes> NAMED = Structure.<Prefixes>of(ALLOWED, keys -> {
         Optional<Path> file = keys.key("file", "")
                 .required(

@@ -27,7 +27,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** The keys of a proxy. */
 public final class ProxyKeys {
 
     private static final Kind<Duration> HELLO_TIMEOUT =
@@ -67,7 +66,7 @@ public final class ProxyKeys {
         }
     }
 
-    /** The keys of a proxy whose defaults come from these settings. */
+    /** Returns the parser for a proxy, which takes its default values from {@code settings}. */
     public static Structure<Proxy> under(Settings settings) {
         return Structure.of("a proxy is a map with :name, :listen and :default-target", new ProxyKeys(settings)::read);
     }

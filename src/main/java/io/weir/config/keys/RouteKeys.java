@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** The keys of source routes and of SNI routes. */
 public final class RouteKeys {
 
     private static final String SOME_SOURCE = "write a prefix, an address or a host name as a string";
@@ -25,7 +24,7 @@ public final class RouteKeys {
 
     private static final Map<String, Object> TARGETS_ONCE = Map.of("oneOf", JsonSchema.either("target", "targets"));
 
-    /** An instance for writing and for the JSON schema only. Reading needs the proxy's actual defaults. */
+    /** Used only for output and the JSON schema. Parsing needs a proxy's defaults: see {@link #ofSources}. */
     public static final Structure<SourceRoute> SOURCE_ROUTE = ofSources(GroupKind.ANY);
 
     public static final Structure<SniRoute> SNI_ROUTE = ofNames(GroupKind.ANY);
@@ -74,7 +73,7 @@ public final class RouteKeys {
                 .optional(Kind.flag(), false, value);
     }
 
-    /** Text that cannot be a host name is parsed as a prefix, so that the error message is about addresses. */
+    /** Parses a prefix or a host name. A malformed address is parsed as a prefix, to get a relevant error message. */
     private static Source source(String text) {
         boolean address = text.matches("[0-9./]*") || text.indexOf(':') >= 0 || text.indexOf('/') >= 0;
         return address ? new Source.Prefix(Cidr.parse(text)) : new Source.Host(HostName.parse(text));

@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The keys of {@code :settings}. */
 public final class SettingsKeys {
 
     private static final String SOME_PROGRAM =

@@ -46,7 +46,7 @@ public final class TargetKeys {
     private static final Kind<Duration> REFRESH = Kind.seconds(1, 86_400);
     private static final Kind<String> HOST = Kind.parsed(TargetKeys::host, "write a DNS name as a string");
 
-    /** An address with a placeholder port, because the port has its own key. */
+    /** Parses a target's address into an endpoint with a dummy port. The real port comes from {@code :port}. */
     private static final Kind<Endpoint> ADDRESS = Kind.parsed(
                     TargetKeys::address, Endpoint::scopedAddress, "write an IPv4 or IPv6 address as a string")
             .checked(TargetKeys::refuseNoHost);
@@ -54,7 +54,7 @@ public final class TargetKeys {
     /** A target with the options that its group stores for it. */
     public record Member(Target target, TargetOptions options, boolean isOptional) {}
 
-    /** An instance for writing and for the JSON schema only. Reading uses {@link #read} with the proxy's defaults. */
+    /** Used only for output and the JSON schema. Parsing needs a proxy's defaults: see {@link #read}. */
     public static final Structure<Member> STRUCTURE = Structure.<Member>of(
                     ALLOWED,
                     keys -> read(keys, HealthCheckKeys.STRUCTURE, List.of()).member())
@@ -116,7 +116,7 @@ public final class TargetKeys {
         return Optional.of(new Value(new Edn.Table(entries, line), value.path(), value.findings()));
     }
 
-    /** @param listener the ports of the listener, if it has several */
+    /** @param listener the proxy's ports if it listens on several; otherwise empty */
     static Draft read(Keys<Member> member, Kind<HealthCheck> healthCheck, List<PortRange> listener) {
         Keys<Target> keys = member.part(Member::target);
         Optional<Integer> port = port(keys, listener);

@@ -53,7 +53,7 @@ public final class Contradictions {
         findings.add(path, lines.of(path), message);
     }
 
-    /** Refuses a duplicate, and names the place of the first occurrence. */
+    /** Reports a duplicate, with the path and line of its first occurrence. */
     private void refuse(String path, String message, String earlier) {
         int line = lines.of(earlier);
         refuse(path, message + ", first by " + earlier + (line > 0 ? " on line " + line : ""));

@@ -57,10 +57,10 @@ public final class Exposures {
     }
 
     /**
-     * Returns the warnings for a configuration.
+     * Returns security warnings for a configuration.
      *
-     * @param file the configuration file; empty if the configuration has none
-     * @param access returns what other users of this host may do with a file
+     * @param file the configuration file; empty if the configuration was not read from a file
+     * @param access a function that reports what other users of this host may do with a file
      */
     public static List<ConfigFinding> in(
             Desired desired, Optional<Path> file, Function<Path, FileAccess> access, Lines lines) {

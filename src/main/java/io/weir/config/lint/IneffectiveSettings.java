@@ -58,11 +58,7 @@ public final class IneffectiveSettings {
         this.enabled = desired.settings().control().health().enabled();
     }
 
-    /**
-     * Returns the warnings for a configuration.
-     *
-     * @param hosts the host names in the configuration, by path
-     */
+    /** Returns warnings about ineffective settings. {@code hosts} maps configuration paths to host names. */
     public static List<ConfigFinding> in(Desired desired, Map<String, String> hosts, Lines lines) {
         IneffectiveSettings found = new IneffectiveSettings(desired, lines);
         found.sections();
@@ -78,7 +74,7 @@ public final class IneffectiveSettings {
         return found.findings.errors();
     }
 
-    /** Notes that HTTP/3 bypasses SNI routes. Operators may not expect this, but listeners accept UDP by default. */
+    /** Returns a note for each proxy with SNI routes that accepts UDP (the default), as HTTP/3 bypasses the routes. */
     public static Stream<String> quicNotes(Desired desired) {
         return desired.proxies().stream()
                 .filter(proxy -> !proxy.sniRoutes().isEmpty()
@@ -89,7 +85,7 @@ public final class IneffectiveSettings {
                                 + " :protocols [:tcp] under :listen");
     }
 
-    /** Notes weights that sum to nearly 100, because they were probably meant as percentages and contain a typo. */
+    /** Returns a note for weights that sum to nearly 100, which are probably percentages with a typo. */
     public static Stream<String> weightNotes(Desired desired) {
         return desired.proxies().stream()
                 .flatMap(

@@ -30,7 +30,7 @@ public final class JsonSchema {
         return Map.of("$ref", "#/components/schemas/" + name);
     }
 
-    /** Alternatives for an object that must have exactly one of two keys. */
+    /** Returns the {@code oneOf} alternatives for an object that must have exactly one of two keys. */
     public static List<Map<String, Object>> either(String one, String other) {
         return List.of(Map.of("required", List.of(one)), Map.of("required", List.of(other)));
     }

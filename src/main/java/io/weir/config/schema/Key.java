@@ -29,7 +29,7 @@ public record Key<R, T>(
         value.apply(record).ifPresent(found -> tree.put(name, kind.write(found)));
     }
 
-    /** Returns this key as a key of an outer record. {@code part} gets the inner record from the outer one. */
+    /** Adapts this key to an enclosing record. {@code part} extracts the nested record from the enclosing record. */
     <W> Key<W, T> within(Function<W, R> part) {
         return new Key<>(name, kind, part.andThen(value), fallback, otherwise, meaning, restart);
     }

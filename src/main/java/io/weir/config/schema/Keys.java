@@ -25,16 +25,12 @@ public final class Keys<R> {
         this.declared = declared;
     }
 
-    /**
-     * Creates keys that read from a map.
-     *
-     * @param defaults the values of missing keys
-     */
+    /** Creates an instance that reads from {@code section}, and takes missing values from {@code defaults}. */
     public static <R> Keys<R> of(Section section, Optional<R> defaults) {
         return new Keys<>(section, defaults, Restart.NO, _ -> {});
     }
 
-    /** Collects the keys that a function declares, by running it on an empty map and ignoring its result. */
+    /** Lists the keys that a parsing function declares. It finds them by running the function on an empty map. */
     static <R> List<Key<R, ?>> declaredBy(Function<Keys<R>, ?> record, Optional<R> defaults) {
         List<Key<R, ?>> keys = new ArrayList<>();
         var _ = record.apply(new Keys<>(Section.empty(), defaults, Restart.NO, keys::add));
@@ -56,7 +52,6 @@ public final class Keys<R> {
         return new Declaration(name, meaning);
     }
 
-    /** The values of missing keys. */
     public Optional<R> defaults() {
         return defaults;
     }
@@ -86,7 +81,7 @@ public final class Keys<R> {
         section.close();
     }
 
-    /** The declaration of one key. The last argument of each method is the getter for the key's value. */
+    /** The declaration of one key. Each method takes a getter as its last argument, to write the value back. */
     public final class Declaration {
 
         private final String name;
@@ -101,7 +96,10 @@ public final class Keys<R> {
             declared.accept(new Key<>(name, kind, value, fallback, otherwise, meaning, restart));
         }
 
-        /** A key with a default. The default is also used after an error, so that the rest can be checked. */
+        /**
+         * Reads a key with a default. If the value is invalid, reports it and returns the default, so parsing
+         * continues.
+         */
         public <T> T optional(Kind<T> kind, Function<R, T> value) {
             return optional(kind, value.apply(defaults.orElseThrow()), value);
         }
@@ -112,9 +110,7 @@ public final class Keys<R> {
         }
 
         /**
-         * A key without a default. Nil has the same meaning as a missing key.
-         *
-         * @param otherwise what a missing key means, for the manual
+         * Reads an optional key; nil counts as missing. {@code otherwise} tells the manual what a missing key means.
          */
         public <T> Optional<T> maybe(Kind<T> kind, String otherwise, Function<R, Optional<T>> value) {
             declare(kind, Optional.empty(), otherwise, value);
@@ -122,8 +118,8 @@ public final class Keys<R> {
         }
 
         /**
-         * A key whose default comes from another section. An explicit nil overrides that default with no value, and is
-         * written back as nil.
+         * Reads a key that inherits its default from another section. An explicit nil disables the inherited value, and
+         * is preserved when the configuration is written.
          */
         public <T> Optional<T> inherited(Kind<T> kind, String otherwise, Function<R, Optional<T>> value) {
             declare(Kind.orNil(kind), Optional.empty(), otherwise, value.andThen(Optional::of));

@@ -28,13 +28,13 @@ import java.util.regex.Pattern;
 /** A type of value in the configuration: how it is read and written, and its JSON schema. */
 public interface Kind<T> extends Reader<T> {
 
-    /** The value as {@link io.weir.config.ConfigTree} represents it. It is read back to an equal value. */
+    /** Converts a value to its {@link io.weir.config.ConfigTree} form. Reading that form returns an equal value. */
     Object write(T value);
 
     /** The JSON schema of the written value. */
     Map<String, Object> schema();
 
-    /** Creates a kind. Its schema is built on demand, because it is rarely needed. */
+    /** Creates a value type from its functions. The JSON schema is rarely needed, so it is built on demand. */
     static <T> Kind<T> of(Reader<T> reader, Function<T, Object> writer, Supplier<Map<String, Object>> schema) {
         return new Kind<>() {
             @Override
@@ -162,7 +162,7 @@ public interface Kind<T> extends Reader<T> {
                 () -> JsonSchema.type("string", "enum", List.copyOf(words.keySet())));
     }
 
-    /** {@code :auto} or a value. {@code :auto} is read as empty. */
+    /** Accepts either a value of the given type or {@code :auto}, which is read as an empty Optional. */
     static <T> Kind<Optional<T>> orAuto(Kind<T> kind) {
         Keyword auto = new Keyword("auto");
         return of(
@@ -173,7 +173,7 @@ public interface Kind<T> extends Reader<T> {
                 () -> Map.of("anyOf", List.of(JsonSchema.type("string", "enum", List.of(auto.name())), kind.schema())));
     }
 
-    /** nil or a value. nil is read as empty. */
+    /** Accepts either a value of the given type or nil, which is read as an empty Optional. */
     static <T> Kind<Optional<T>> orNil(Kind<T> kind) {
         return of(
                 value -> value.edn() instanceof Edn.Nil
@@ -184,8 +184,8 @@ public interface Kind<T> extends Reader<T> {
     }
 
     /**
-     * A string that is converted by a parser. The parser's message becomes the error, followed by {@code allowed}
-     * unless it is an {@link AdvisingException}.
+     * Accepts a string and converts it with {@code parser}. If the parser throws, its message is reported. The hint
+     * {@code allowed} is appended, unless the exception is an {@link AdvisingException}.
      */
     static <T> Kind<T> parsed(Function<String, T> parser, Function<T, Object> writer, String allowed) {
         Reader<T> reader = value -> {
@@ -213,7 +213,7 @@ public interface Kind<T> extends Reader<T> {
                 "write an IPv4 or IPv6 address as a string");
     }
 
-    /** A unicast address. {@code what} is the advice in the error message. */
+    /** Accepts a unicast IP address. For any other address, the error message ends with the hint {@code what}. */
     static Kind<IpAddress> hostAddress(String what) {
         return address()
                 .checked((value, address) -> isOfOneHost(address)
@@ -256,7 +256,7 @@ public interface Kind<T> extends Reader<T> {
                 () -> JsonSchema.type("array", "items", kind.schema()));
     }
 
-    /** A map with user-defined names, which are strings or keywords. It is written sorted by name. */
+    /** Accepts a map whose keys are user-defined strings or keywords. The output is sorted by key. */
     static <T> Kind<Map<String, T>> mapOf(Kind<T> kind, String allowed) {
         Reader<Map<String, T>> reader = value -> {
             if (!(value.edn() instanceof Edn.Table table)) {
@@ -302,7 +302,7 @@ public interface Kind<T> extends Reader<T> {
                 () -> Map.of("oneOf", List.of(plain.schema(), map.schema())));
     }
 
-    /** Reads all items of a vector, so that each error is reported. */
+    /** Reads the items of a vector. Continues after an invalid item, so that all errors are reported. */
     private static <T> Reader<List<T>> items(Reader<T> reader, String allowed) {
         return value -> value.items(allowed).flatMap(items -> {
             List<T> good = new ArrayList<>();

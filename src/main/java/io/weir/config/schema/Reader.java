@@ -2,7 +2,7 @@ package io.weir.config.schema;
 
 import java.util.Optional;
 
-/** Reads a type of value. Returns nothing if the value has errors, and adds them to the value's findings. */
+/** Parses one type of configuration value. For an invalid value, it reports the errors and returns empty. */
 @FunctionalInterface
 public interface Reader<T> {
 

@@ -78,12 +78,14 @@ public final class Section {
         return written(key).flatMap(reader::read);
     }
 
-    /** A key with a default. The default is also used after an error, so that the rest can be checked. */
+    /**
+     * Reads a key with a default. If the value is invalid, reports it and returns the default, so parsing continues.
+     */
     public <T> T optional(String key, Reader<T> reader, T fallback) {
         return maybe(key, reader).orElse(fallback);
     }
 
-    /** A key whose default comes from another section. An explicit nil overrides that default with no value. */
+    /** Reads a key that inherits {@code fallback} from another section. An explicit nil disables the fallback. */
     <T> Optional<T> inherited(String key, Reader<T> reader, Optional<T> fallback) {
         Optional<T> own = maybe(key, reader);
         return entries.containsKey(key) ? own : fallback;
@@ -106,7 +108,7 @@ public final class Section {
         return written(key).orElseGet(() -> whole.at(key, whole.edn())).refuse(message);
     }
 
-    /** Reports the unknown keys, at the first call only. */
+    /** Reports each key that was never read as unknown. Later calls do nothing. */
     public void close() {
         if (closed) {
             return;

@@ -9,14 +9,15 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * A configuration map that is parsed into a record.
+ * Describes a configuration map that is parsed into a record.
  *
- * @param allowed the expected format, for the error if the value is not a map
- * @param record reads the keys and creates the record; returns empty if a value without a default has an error
- * @param defaults the values of missing keys; empty if there are required keys
- * @param keys the keys, in the order in which they are written
+ * @param allowed a description of the expected format, shown if the value is not a map
+ * @param record the function that reads the keys and creates the record; it returns empty if a required value is
+ *     invalid
+ * @param defaults the values to use for missing keys; empty if some keys are required
+ * @param keys the keys in output order
  * @param name the name of the JSON schema; empty if the schema is inlined
- * @param rules additional keywords of the JSON schema
+ * @param rules additional JSON schema keywords
  */
 public record Structure<R>(
         String allowed,
@@ -41,19 +42,19 @@ public record Structure<R>(
         return new Structure<>(allowed, record, defaults, Keys.declaredBy(record, defaults), "", Map.of());
     }
 
-    /** The same map with other defaults. */
+    /** Returns a copy that takes its default values from {@code base}. */
     public Structure<R> over(R base) {
         return new Structure<>(allowed, record, Optional.of(base), keys, name, rules);
     }
 
-    /** The same map, but these keys are written first. */
+    /** Returns a copy that writes the named keys first. */
     public Structure<R> first(String... names) {
         List<Key<R, ?>> sorted = new ArrayList<>(keys);
         sorted.sort(Comparator.comparing(key -> !List.of(names).contains(key.name())));
         return new Structure<>(allowed, record, defaults, List.copyOf(sorted), name, rules);
     }
 
-    /** The same map with a named JSON schema, to which others can refer. */
+    /** Returns a copy whose JSON schema has a name, so that other schemas can refer to it. */
     public Structure<R> named(String called, Map<String, Object> more) {
         return new Structure<>(allowed, record, defaults, keys, called, more);
     }

@@ -23,7 +23,7 @@ public record Value(Edn edn, String path, ConfigFindings findings) {
         return refuse("found " + description(edn) + "; " + allowed);
     }
 
-    /** Describes this value or a part of it for an error, hiding possible API keys and command arguments. */
+    /** Describes a value for an error message. Values that may be API keys or command arguments are not quoted. */
     String description(Edn part) {
         boolean mayBeSecret = path.equals("settings.admin-api") || path.startsWith(Secrets.COMMANDS);
         if (path.startsWith(Secrets.COMMANDS) && (part instanceof Edn.Foreign || part instanceof Edn.Whole)) {
@@ -32,7 +32,7 @@ public record Value(Edn edn, String path, ConfigFindings findings) {
         return mayBeSecret && part instanceof Edn.Text ? "a string" : part.description();
     }
 
-    /** The name of a keyword. JSON has no keywords, so there it is a string. */
+    /** Returns the name of a keyword. JSON has no keywords, so a string from JSON is accepted too. */
     public Optional<String> word() {
         return switch (edn) {
             case Edn.Word word -> Optional.of(word.name());

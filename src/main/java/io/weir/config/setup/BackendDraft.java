@@ -13,17 +13,17 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The setup of a Linux server as a target in direct server return: the VIP as a local address without ARP replies, and
- * optionally a tunnel endpoint.
+ * Generates the commands that set up a Linux server for direct server return. They add the VIP as a local address that
+ * gets no ARP replies and, if needed, a tunnel endpoint.
  *
- * @param tunnels the outer address families of the tunnels to the servers
+ * @param tunnels the address families of the tunnels' outer headers
  */
 public record BackendDraft(
         String proxy, List<IpAddress> vips, DirectReturn directReturn, List<Family> tunnels, TunnelPath path) {
 
     /**
-     * Returns empty unless the proxy uses direct server return. A host name is assumed to have an address of the VIP's
-     * family.
+     * Plans the setup of a proxy's servers; empty unless the proxy uses direct server return. A target that is given by
+     * host name is assumed to use the same address family as the VIP.
      */
     public static Optional<BackendDraft> of(Proxy proxy, TunnelPath path) {
         List<Family> tunnels = proxy.groups()
@@ -41,12 +41,13 @@ public record BackendDraft(
                         new BackendDraft(proxy.name(), proxy.listen().addresses(), directReturn, tunnels, path));
     }
 
-    /** The message for a proxy for which {@link #of} returns empty. */
     public static String notDsrMessage(String proxy) {
         return proxy + " is not in :mode :dsr, so its servers need neither the VIP nor a tunnel";
     }
 
-    /** Returns an error if no node address is known for a tunnel, whose firewall would then drop everything. */
+    /**
+     * Returns an error if no balancer address is known for a tunnel. The server's firewall would drop all its packets.
+     */
     public Optional<String> missingSendersError() {
         return tunnels.stream()
                 .filter(outer -> path.senders(outer).isEmpty())
@@ -57,9 +58,9 @@ public record BackendDraft(
     }
 
     /**
-     * The shell commands. The firewall rules come before the tunnel, so that it is never open to everyone. The sysctls
-     * come before the address, so that the server never answers ARP for it. IPv6 needs no sysctl, because neighbour
-     * discovery answers only for addresses of the receiving interface.
+     * Returns the shell commands. The firewall rules are added before the tunnel, so that the tunnel is never open to
+     * everyone. The sysctls are set before the VIP is added, so that the server never answers ARP for the VIP. IPv6
+     * needs no sysctl, because neighbour discovery answers only for addresses of the receiving interface.
      */
     public List<String> commands() {
         List<String> rules = tunnels.isEmpty() ? List.of() : TunnelRules.commands(this);
@@ -81,7 +82,9 @@ public record BackendDraft(
         return commands;
     }
 
-    /** Sets up the tunnel with the fallback device that its module creates, which accepts any sender. */
+    /**
+     * Sets up a tunnel on the kernel's default tunnel device (such as tunl0), which accepts packets from any sender.
+     */
     private List<String> tunnel(IpAddress vip, Family outer) {
         boolean isV4 = vip.family() == Family.V4;
         record Device(String module, String name) {}
@@ -99,8 +102,8 @@ public record BackendDraft(
             commands.add("modprobe " + (outerIsV4 ? "fou" : "fou6"));
             commands.add("ip fou show | grep -qx \"" + port + " *\" || ip fou add " + port);
         }
-        if (isV4) { // the kernel uses the higher of this rp_filter and all/rp_filter
-            // Loose mode (2) works only if the device has an address.
+        if (isV4) { // the kernel applies the maximum of the device's rp_filter and all/rp_filter
+            // Loose reverse path filtering (rp_filter = 2) works only if the device has an address.
             commands.addAll(List.of(setting(device.name() + "/rp_filter", 2), address(vip, device.name())));
         }
         return commands;
@@ -110,7 +113,7 @@ public record BackendDraft(
         return "ip address replace " + vip + "/" + vip.family().bits() + " dev " + device;
     }
 
-    /** Writes to /proc, because a minimal server may lack the sysctl command. */
+    /** Returns a command that sets a sysctl through /proc, because a minimal server may lack the sysctl program. */
     private static String setting(String name, int value) {
         return "echo " + value + " >/proc/sys/net/ipv4/conf/" + name;
     }

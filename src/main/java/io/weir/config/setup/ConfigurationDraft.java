@@ -51,7 +51,8 @@ final class ConfigurationDraft {
                        :listen {%s%s :address "%s" :protocols [:%s]}%s
                        :default-target [%s]}""".formatted(
                             name(request, vip),
-                            // With a peer, omit detected interfaces, because the peer's may have other names.
+                            // The file is also used on the peer, whose interface names may differ, so omit detected
+                            // names.
                             request.peer().isPresent() && request.clients().isEmpty()
                                     ? ""
                                     : ":interfaces [\"" + place.clients().get(vip) + "\"] ",
@@ -64,7 +65,7 @@ final class ConfigurationDraft {
         return String.join("\n\n  ", proxies);
     }
 
-    /** The keys for the forwarding mode. In a pair, the source address must be one that moves with the VIP. */
+    /** Returns the keys for the forwarding mode. A VRRP pair needs a source address that fails over with the VIP. */
     private static String forwarding(SetupRequest request, InterfacePlacement place, IpAddress vip) {
         if (request.mode() == Mode.DSR) {
             return "\n   :mode :dsr" + (place.routed().contains(vip) ? "\n   :encapsulation :ipip" : "");
@@ -92,7 +93,9 @@ final class ConfigurationDraft {
         return named.isEmpty() ? usual : named;
     }
 
-    /** The source address setting for BGP. It is not in the proxies, because each node has its own addresses. */
+    /**
+     * Returns :source-addresses for a BGP setup. It is a node setting, not a proxy key, as it differs between nodes.
+     */
     static String ownSources(SetupRequest request, InterfacePlacement place) {
         return sourcesKey(
                 "\n  ",
@@ -157,7 +160,7 @@ final class ConfigurationDraft {
         return String.join("\n                    ", lines);
     }
 
-    /** A target needs no port if the listener has several. Its check then uses the listener's first port. */
+    /** Returns a target's port keys. With several listener ports, the target gets only a health check port. */
     private static String port(Endpoint target, SetupRequest request) {
         if (target.hasPort()) {
             return " :port " + target.port();

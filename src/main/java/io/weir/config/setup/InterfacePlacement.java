@@ -139,8 +139,8 @@ record InterfacePlacement(
     }
 
     /**
-     * A pair can use the VIP as its source address only if the backends are on the VIP's interface. Otherwise it needs
-     * another floating address.
+     * Checks that a VRRP pair has a source address that fails over with the VIP. The VIP itself can be used only if the
+     * backends are on the VIP's interface. Otherwise the request must name a separate floating address.
      */
     private static void requireMovingSource(IpAddress vip, String clients, SetupRequest request, Network network) {
         targets(request, vip.family())
@@ -213,7 +213,6 @@ record InterfacePlacement(
         }
     }
 
-    /** The distinct address families of the VIPs. */
     private static Stream<Family> families(SetupRequest request) {
         return request.vips().stream().map(IpAddress::family).distinct();
     }
@@ -243,7 +242,7 @@ record InterfacePlacement(
                 .max(Comparator.comparing(held -> held.network().prefixLength()));
     }
 
-    /** This host's fixed address towards the peer, never a floating one. */
+    /** Returns the address that this host uses to reach its peer. VIPs and other floating addresses are excluded. */
     private static IpAddress own(IpAddress peer, SetupRequest request, Network network) {
         if (network.addresses().stream().anyMatch(held -> held.address().equals(peer))) {
             throw new SetupException(
@@ -276,7 +275,7 @@ record InterfacePlacement(
         }
     }
 
-    /** Finds the interface for a gateway address. A link-local gateway is placed on the backends' interface. */
+    /** Finds the interface for a gateway address. For a link-local gateway, returns the interface of the backends. */
     private static Held beside(IpAddress gateway, SetupRequest request, Network network) {
         if (gateway.isLinkLocal()) {
             return request.targets().stream()

@@ -15,8 +15,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Generates {@code keepalived.conf} for a pair. Everything before the VRRP instances is copied from the manual's
- * example.
+ * Generates {@code keepalived.conf} for two load balancers that fail over by VRRP. Everything before the VRRP instances
+ * is copied from the example in the manual.
  */
 final class KeepalivedDraft {
 
@@ -66,7 +66,8 @@ final class KeepalivedDraft {
         String command = Stream.concat(vips.keySet().stream(), gateways.keySet().stream())
                 .map(IpAddress::toString)
                 .collect(Collectors.joining(" ", "\"/usr/bin/bash /usr/lib/weir/weir-vips ", "\""));
-        // keepalived refuses a sync group with one instance, so without gateways the instance tracks weir_ready itself.
+        // Normally the sync group tracks the weir_ready script. Without gateways there is only one VRRP instance, and
+        // keepalived refuses such a sync group, so the instance tracks the script.
         String tracked = (gateways.isEmpty() ? "        weir_ready\n" : "") + (isShared ? "        weir_vips\n" : "");
         String plain = instance("clients", clients, priority, vips, unicast);
         String first = (isShared ? FOLLOWER.formatted(command) : "") + plain.substring(0, plain.lastIndexOf('}'))
@@ -90,7 +91,7 @@ final class KeepalivedDraft {
     /** The interface and prefix length with which keepalived adds an address. */
     private record Place(String interfaceName, int prefixLength) {}
 
-    /** The unicast path of VRRP adverts. All instances share it, because only one address of the peer is known. */
+    /** The interface and addresses for unicast VRRP. All instances share them, as only one peer address is known. */
     private record Unicast(String interfaceName, IpAddress own, IpAddress peer) {
 
         String lines() {

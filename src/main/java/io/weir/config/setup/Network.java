@@ -17,11 +17,7 @@ public interface Network {
     /** The interface by which packets to an address leave; empty if there is no route, or if the address is this host's. */
     Optional<String> interfaceTo(IpAddress address);
 
-    /**
-     * This host's fixed address for packets to another host.
-     *
-     * @param moving the addresses that move between hosts, which are never chosen
-     */
+    /** Returns this host's address for reaching {@code other}, ignoring the floating addresses in {@code moving}. */
     default Optional<IpAddress> addressTowards(IpAddress other, Collection<IpAddress> moving) {
         List<Held> fixed = addresses().stream()
                 .filter(held -> !moving.contains(held.address()))
@@ -36,14 +32,10 @@ public interface Network {
                 .map(Held::address);
     }
 
-    /**
-     * An address of this host.
-     *
-     * @param network the address with the prefix length of its link
-     */
+    /** An address of this host, with its interface and its subnet. */
     record Held(String interfaceName, IpAddress address, Cidr network) {
 
-        /** Whether another host can have an address of this network. */
+        /** Whether the subnet has room for other hosts, that is, whether it is larger than a /32 or /128. */
         public boolean hasNeighbours() {
             return network.prefixLength() < address.family().bits();
         }

@@ -26,16 +26,12 @@ public final class Setup {
         this.network = network;
     }
 
-    /**
-     * Plans the setup.
-     *
-     * @throws SetupException if the request contradicts itself or does not fit this host
-     */
+    /** Plans the setup. Throws {@link SetupException} if the request is inconsistent or does not fit this host. */
     public static Setup of(SetupRequest request, Network network) {
         return new Setup(request, InterfacePlacement.of(request, network), network, false);
     }
 
-    /** Returns the same setup with revisions enabled. */
+    /** Returns a copy in which the cluster replicates configuration changes ({@code :revisions}). */
     public Setup shared() {
         return new Setup(request, place, network, true);
     }
@@ -50,7 +46,7 @@ public final class Setup {
         return own.isEmpty() ? ofPeer : ofPeer.replaceFirst(":source-addresses \\[[^]]*]", own);
     }
 
-    /** The {@code weir setup} options that generated a file, with all nodes as peers. Empty for a hand-written file. */
+    /** Extracts the {@code weir setup} options from the comment in a generated file; empty for a hand-written file. */
     public static Optional<List<String>> optionsIn(String configuration) {
         return configuration
                 .lines()
@@ -62,7 +58,7 @@ public final class Setup {
                         .split(" ")));
     }
 
-    /** The text of {@code keepalived.conf}; empty unless the setup is for a pair. */
+    /** Returns the text of {@code keepalived.conf}; empty unless the setup is for a VRRP pair. */
     public Optional<String> keepalived() {
         return request.peer()
                 .filter(_ -> request.isPair())
@@ -76,8 +72,8 @@ public final class Setup {
     }
 
     /**
-     * The VIPs and source addresses that the service must add to this host at each start, as {@code ADDRESS/BITS dev
-     * INTERFACE}. These are the addresses in the host's own networks that nothing else configures.
+     * Returns the addresses that the systemd service must add at each start, as {@code ADDRESS/BITS dev INTERFACE}.
+     * These are the VIPs and source addresses that are in one of the host's subnets but not otherwise configured.
      *
      * @param added the addresses that the service already adds because of an earlier setup
      */
@@ -90,8 +86,8 @@ public final class Setup {
     }
 
     /**
-     * The VIPs and source addresses that this host lacks and that are outside its networks. They must be added unless
-     * they are routed to the host.
+     * Returns the VIPs and source addresses that are neither configured on this host nor in one of its subnets. The
+     * operator must add them, or route them to this host.
      */
     public List<String> missingAddresses() {
         return ownAddresses()
@@ -100,7 +96,7 @@ public final class Setup {
                 .toList();
     }
 
-    /** The addresses that a single node needs, with their interfaces. A pair has none, because keepalived moves its addresses. */
+    /** Returns the addresses to configure on this host, with their interfaces. Empty if keepalived manages them. */
     private Stream<Map.Entry<IpAddress, String>> ownAddresses() {
         Map<IpAddress, String> wanted = new LinkedHashMap<>(request.peering().isPresent() ? Map.of() : place.clients());
         place.sources().forEach((source, beside) -> wanted.put(source, beside.interfaceName()));
@@ -119,7 +115,7 @@ public final class Setup {
         return address.getKey() + "/" + address.getKey().family().bits() + " dev " + address.getValue();
     }
 
-    /** The options that set up the peer in the same way. Its interfaces may have other names. */
+    /** Returns the {@code weir setup} options to run on the peer. Interface names are omitted, as they may differ. */
     public Optional<String> optionsOfPeer() {
         return place.own()
                 .map(own -> options(

@@ -25,13 +25,13 @@ import java.util.stream.Stream;
  */
 public record TunnelPath(List<Cidr> senders, int mtu) {
 
-    /** The highest MTU assumed for the path. A larger MTU on this host's link may not hold for the whole path. */
+    /** The upper limit for the path MTU. Even if this host's link has a larger MTU, later hops may not. */
     private static final int ETHERNET_MTU = 1500;
 
     /**
-     * The path as seen from this host. The other nodes are assumed to send from a seed address, or from a network of
-     * the interfaces that lead to the targets. If the route to a target is not known, as for a host name, the networks
-     * of all interfaces are used.
+     * Estimates the tunnel's senders and MTU from this host's configuration. Other nodes are assumed to send from a
+     * cluster seed address, or from a subnet of the interfaces that lead to the targets. If the route to a target is
+     * unknown, as for a host name, the subnets of all interfaces are used.
      */
     public static TunnelPath fromThisHost(Proxy proxy, Settings settings) {
         List<Cidr> senders = new ArrayList<>();
@@ -94,7 +94,7 @@ public record TunnelPath(List<Cidr> senders, int mtu) {
         }
     }
 
-    /** The senders of one family, without the networks that a wider one includes. */
+    /** Returns the sender prefixes of one address family, omitting any prefix that a shorter one covers. */
     List<Cidr> senders(IpAddress.Family family) {
         return senders.stream()
                 .filter(sender -> sender.address().family() == family)

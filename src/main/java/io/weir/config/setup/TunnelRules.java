@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The nftables rules of a server at the end of a tunnel. A tunnel device unpacks packets from any sender, whatever
- * their inner addresses (CVE-2020-10136), so only the nodes may reach it. The server also offers an MSS that leaves
- * room for the outer header, because many clients never get the ICMP error for a packet that is too big.
+ * Generates the nftables rules for a server at the end of a tunnel. A tunnel device decapsulates packets from any
+ * sender (CVE-2020-10136), so the rules accept tunnel packets only from the load balancers. They also lower the MSS to
+ * leave room for the outer header, because many clients never receive ICMP "packet too big" errors.
  *
- * <p>All proxies of a server share its tunnel devices, and therefore one table. Each proxy has its own chains in that
- * table; running the commands again replaces them.
+ * <p>All proxies of a server share its tunnel devices, and therefore one nftables table. Each proxy has its own chains
+ * in that table; running the commands again replaces them.
  */
 final class TunnelRules {
 
@@ -43,8 +43,9 @@ final class TunnelRules {
         int guePort = draft.directReturn().guePort();
         for (Family outer : draft.tunnels()) {
             for (Family inner : Family.values()) {
-                // An IPv6 tunnel device accepts both inner families, so filter both. Over IPv4 each inner family has
-                // its own device, so leave the unused one alone: it may serve another purpose.
+                // An IPv6 tunnel device carries both IPv4 and IPv6, so filter both. An IPv4 tunnel has a separate
+                // device for each inner family. Filter only the device in use, because other software may use the
+                // other.
                 if (outer == Family.V6 || draft.vips().stream().anyMatch(vip -> vip.family() == inner)) {
                     int protocol = inner == Family.V4 ? IPV4_IN_IP : IPV6_IN_IP;
                     commands.add(onlyFromSenders(outer, "protocol_" + protocol, "meta l4proto " + protocol));
@@ -73,7 +74,7 @@ final class TunnelRules {
         return chain(family + "_" + name, hook("input"), List.of(tunnel + " jump senders", tunnel + " counter drop"));
     }
 
-    /** Clamps the MSS to fit the tunnel. This rule only ever lowers an MSS. */
+    /** Returns the rule that lowers the TCP MSS to fit the tunnel. The rule never raises an MSS. */
     private static String clamp(IpAddress vip, BackendDraft draft) {
         int outerHeaders = headerBytes(draft.tunnels().contains(Family.V6) ? Family.V6 : Family.V4)
                 + (draft.directReturn().guePort() == 0 ? 0 : UDP_HEADER);

@@ -21,7 +21,7 @@ public final class BpfLink implements AutoCloseable {
     private static final int TCX_INGRESS = 46;
     private static final int TCX_EGRESS = 47;
 
-    /** BPF_F_BEFORE without a program: run before all attached programs. */
+    /** The flag BPF_F_BEFORE. Without a reference program, it attaches before all existing programs. */
     private static final int FIRST = 8;
 
     // struct bpf_link_create_opts
@@ -53,8 +53,8 @@ public final class BpfLink implements AutoCloseable {
     }
 
     /**
-     * Attaches to TC, before the programs that are already there, because a program that ends the processing of a
-     * packet would hide it. Needs kernel 6.6; older kernels answer EINVAL and use {@link TcFilter}.
+     * Attaches a program to TCX. It is placed first, because an earlier program could consume packets before it sees
+     * them. Kernels before 6.6 fail with EINVAL; use {@link TcFilter} there.
      */
     public static BpfLink tcx(BpfProgram program, int interfaceIndex, TcDirection direction) {
         return create(
@@ -77,7 +77,6 @@ public final class BpfLink implements AutoCloseable {
         }
     }
 
-    /** Opens a pinned link. */
     public static BpfLink open(Path pin) {
         return new BpfLink(Pins.open(pin));
     }
@@ -87,7 +86,7 @@ public final class BpfLink implements AutoCloseable {
         UPDATE.check("replacing an attached program", descriptor(), program.descriptor(), MemorySegment.NULL);
     }
 
-    /** Detaches the program, also when other descriptors or pins refer to the link. */
+    /** Detaches the program, even if other descriptors or pins still refer to the link. */
     public void detach() {
         DETACH.check("detaching a program", descriptor());
     }

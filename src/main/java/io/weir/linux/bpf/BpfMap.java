@@ -17,12 +17,12 @@ import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 
 /**
- * A BPF map in the kernel, with its own descriptor. Keys and values are memory segments of {@link #keySize} and
- * {@link #valueSize} bytes. Threads can share it as far as the kernel allows.
+ * A BPF map in the kernel. This object owns a file descriptor for it. Keys and values are memory segments of {@link
+ * #keySize} and {@link #valueSize} bytes. Concurrent calls are as safe as the underlying bpf(2) calls.
  */
 public final class BpfMap implements AutoCloseable {
 
-    /** Flag of an update: create or replace the entry. */
+    /** The update flag BPF_ANY, which creates or replaces the entry. */
     public static final long ANY = 0;
 
     public static final long NO_EXIST = 1;
@@ -37,10 +37,10 @@ public final class BpfMap implements AutoCloseable {
     private static final NativeFunction CREATE =
             NativeFunction.libbpfInt("bpf_map_create", JAVA_INT, ADDRESS, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS);
 
-    /** BPF_F_INNER_MAP, and BPF_F_MMAPABLE, which aligns the values to a page. */
+    /** The flags BPF_F_INNER_MAP and BPF_F_MMAPABLE. The latter makes the values start at a page boundary. */
     private static final int INNER_FLAGS = 1 << 12 | 1 << 10;
 
-    /** Batches read millions of entries a second, single calls half a million. */
+    /** The batch size for reading a map. Batches read millions of entries per second; single lookups read 500,000. */
     private static final int ENTRIES_PER_BATCH = 4096;
 
     private final Descriptor descriptor;
@@ -55,12 +55,11 @@ public final class BpfMap implements AutoCloseable {
         this.valueSize = info.perCpu() ? roundUp(info.valueSize()) * Cpus.possible() : info.valueSize();
     }
 
-    /** Opens a pinned map. */
     public static BpfMap open(Path pin) {
         return new BpfMap(Pins.open(pin));
     }
 
-    /** Creates an array for a map of maps. Its size may differ from the declared inner size. */
+    /** Creates an inner array for a map of maps. Its number of entries may differ from the inner map's declaration. */
     public static BpfMap innerArray(String name, int valueSize, int entries) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment options = arena.allocate(32, 8); // the beginning of struct bpf_map_create_opts
@@ -104,7 +103,7 @@ public final class BpfMap implements AutoCloseable {
         return descriptor.number();
     }
 
-    /** @return whether the key exists; only then is the value written */
+    /** Copies the value for a key into {@code value}. Returns false and copies nothing if the key does not exist. */
     public boolean lookup(MemorySegment key, MemorySegment value) {
         requireValue(value);
         try {
@@ -114,14 +113,14 @@ public final class BpfMap implements AutoCloseable {
         }
     }
 
-    /** The value of an array that has one element. */
+    /** Reads the value of a single-element array map. */
     public MemorySegment element(Arena arena) {
         MemorySegment value = arena.allocate(valueSize, 8);
         lookup(arena.allocateFrom(JAVA_INT, 0), value);
         return value;
     }
 
-    /** @param flags ANY or NO_EXIST */
+    /** @param flags {@link #ANY} to create or replace the entry, or {@link #NO_EXIST} to only create it */
     public void update(MemorySegment key, MemorySegment value, long flags) {
         requireValue(value);
         int result;
@@ -173,10 +172,7 @@ public final class BpfMap implements AutoCloseable {
         }
     }
 
-    /**
-     * @param key the previous key, or {@link MemorySegment#NULL} for the first
-     * @return whether there is a next key
-     */
+    /** Copies the key after {@code key} into {@code next}; returns false at the end. A NULL key gets the first key. */
     public boolean nextKey(MemorySegment key, MemorySegment next) {
         try {
             return found("walking", (int) NEXT.invokeExact(descriptor(), key, next));
@@ -196,11 +192,7 @@ public final class BpfMap implements AutoCloseable {
         });
     }
 
-    /**
-     * Visits entries like {@link #forEach}, until the visitor returns false.
-     *
-     * @param visitor returns whether to continue
-     */
+    /** Visits the entries of the map until the visitor returns false. */
     public void walk(BiPredicate<MemorySegment, MemorySegment> visitor) {
         try (MapSlices slices = slices(ENTRIES_PER_BATCH)) {
             while (slices.hasNext()) {
@@ -233,22 +225,12 @@ public final class BpfMap implements AutoCloseable {
         }
     }
 
-    /**
-     * Visits entries like {@link #forEach}, but lets the caller pause between two slices. Only for maps that support
-     * batches.
-     *
-     * @param entries approximate number of entries in a slice
-     */
+    /** Returns an iterator that reads about {@code entries} entries at a time. The map must support batch lookups. */
     public MapSlices slices(int entries) {
         return new MapSlices(this, entries);
     }
 
-    /**
-     * Writes many entries with one call.
-     *
-     * @param keys count keys, one after the other
-     * @param values count values, one after the other
-     */
+    /** Writes {@code count} entries in one batch. {@code keys} and {@code values} are packed arrays. */
     public void updateAll(MemorySegment keys, MemorySegment values, int count) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment options = arena.allocate(24, 8); // struct bpf_map_batch_opts

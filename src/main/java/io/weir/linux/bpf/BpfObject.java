@@ -14,8 +14,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * A compiled BPF object file. The caller opens it, adjusts its maps and programs ({@link #map}, {@link #program}),
- * loads it, takes the maps and programs that it needs, and closes it. For one thread.
+ * A compiled BPF object file. The caller opens it, configures its maps and programs ({@link #map}, {@link #program}),
+ * loads it, gets descriptors for the maps and programs that it needs, and closes it. This class is not thread-safe.
  */
 public final class BpfObject implements AutoCloseable {
 
@@ -26,7 +26,7 @@ public final class BpfObject implements AutoCloseable {
     private static final int LOG_SIZE = 64;
     private static final int LOG_LEVEL = 72;
 
-    /** The largest log that kernels up to 5.1 accept. Before kernel 6.4, the end of a longer log is lost. */
+    /** The verifier log buffer size, which is the maximum up to kernel 5.1. Before 6.4, a longer log loses its end. */
     private static final int LOG_BYTES = (1 << 24) - 1;
 
     private static final NativeFunction OPEN =
@@ -61,10 +61,7 @@ public final class BpfObject implements AutoCloseable {
                 (MemorySegment) OPEN.checkErrno("opening the BPF object " + name, bytes, (long) elf.length, options);
     }
 
-    /**
-     * @param name the name in messages and in the kernel, which keeps 15 characters
-     * @param elf the compiled object
-     */
+    /** Opens a compiled object. {@code name} appears in messages and, truncated to 15 characters, in the kernel. */
     public static BpfObject open(String name, byte[] elf) {
         return open(name, elf, 0);
     }
@@ -81,9 +78,9 @@ public final class BpfObject implements AutoCloseable {
     }
 
     /**
-     * Returns the object file with its {@code xdp.frags} programs as plain {@code xdp} programs. Kernels before 5.18
-     * refuse the flag for fragments. libbpf sets that flag by the name of the ELF section and has no call to clear it.
-     * So this method shortens the name in the ELF file and in the BTF strings.
+     * Returns a copy of an object file in which the {@code xdp.frags} programs are plain {@code xdp} programs. Kernels
+     * before 5.18 refuse the multi-buffer flag. libbpf derives that flag from the ELF section name and has no call to
+     * clear it, so this method shortens the name in the ELF file and in the BTF strings.
      */
     public static byte[] withoutFragments(byte[] elf) {
         byte[] plain = elf.clone();
@@ -96,14 +93,14 @@ public final class BpfObject implements AutoCloseable {
         return plain;
     }
 
-    /** A map of the object. Adjust it before loading, take it after loading. */
+    /** Finds a map by name, to configure it before {@link #load} or to get its descriptor afterwards. */
     public ObjectMap map(String mapName) {
         MemorySegment map = (MemorySegment)
                 FIND_MAP.checkErrno("finding map " + mapName + " in " + name, object, arena.allocateFrom(mapName));
         return new ObjectMap(mapName, map);
     }
 
-    /** A program of the object. Adjust it before loading, take it after loading. */
+    /** Finds a program by name, to configure it before {@link #load} or to get its descriptor afterwards. */
     public ObjectProgram program(String programName) {
         MemorySegment program = (MemorySegment) FIND_PROGRAM.checkErrno(
                 "finding program " + programName + " in " + name, object, arena.allocateFrom(programName));
@@ -129,7 +126,7 @@ public final class BpfObject implements AutoCloseable {
         return log.getString(0, StandardCharsets.ISO_8859_1);
     }
 
-    /** Closes the object. Maps and programs that were taken from it, pinned or attached continue to exist. */
+    /** Closes the object. Maps and programs that are pinned, attached or have another descriptor continue to exist. */
     @Override
     public void close() {
         if (open) {

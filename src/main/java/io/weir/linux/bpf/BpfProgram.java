@@ -53,9 +53,8 @@ public final class BpfProgram implements AutoCloseable {
     }
 
     /**
-     * Runs a TC program that ignores its packet once, with BPF_PROG_TEST_RUN.
+     * Runs this TC program once with BPF_PROG_TEST_RUN on a dummy packet, and returns the program's return value.
      *
-     * @return the program's return value
      * @throws io.weir.linux.KernelException if the kernel cannot run the program
      */
     public int run() {

@@ -13,20 +13,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/**
- * The types of a compiled object or of a map in the kernel (Documentation/bpf/btf.rst), read without libbpf: no privilege
- * is needed.
- */
+/** Parses BTF type information (Documentation/bpf/btf.rst). Parsing an object file needs no libbpf or privileges. */
 public final class Btf {
 
-    /** A separate class, so that reading a file does not load libbpf. */
+    /** Holds the libbpf function in a nested class, so that libbpf is loaded only when BTF is read from the kernel. */
     private static final class Kernel {
         static final NativeFunction BY_ID = NativeFunction.libbpfInt("bpf_btf_get_fd_by_id", JAVA_INT);
     }
 
-    /**
-     * The compiler treats these as plain integers; only the type names of {@code linux/types.h} show the byte order.
-     */
+    /** The typedefs that mark big-endian fields. BTF shows the byte order only through these type names. */
     private static final Set<String> BIG_ENDIAN = Set.of("__be16", "__be32", "__be64");
 
     private final List<BtfType> types;
@@ -43,11 +38,7 @@ public final class Btf {
         }
     }
 
-    /**
-     * A struct.
-     *
-     * @param size the size in bytes
-     */
+    /** A C struct, with its size in bytes. */
     public record Struct(String name, int size, List<Field> fields) {
         public Struct {
             fields = List.copyOf(fields);
@@ -91,9 +82,7 @@ public final class Btf {
             int valueSize) {}
 
     /**
-     * Reads the .BTF section of an ELF object.
-     *
-     * @throws IllegalArgumentException if there is none, or it is damaged
+     * Parses the .BTF section of an ELF object. Throws {@link IllegalArgumentException} if it is missing or corrupt.
      */
     public static Btf ofObject(byte[] elf) {
         return new Btf(BtfParser.parse(BtfParser.section(elf)));
@@ -106,14 +95,13 @@ public final class Btf {
         }
     }
 
-    /** A struct by its name. */
     public Optional<Struct> struct(String name) {
         return Optional.ofNullable(named.get(name))
                 .filter(type -> type.kind() == BtfType.STRUCT)
                 .map(this::describe);
     }
 
-    /** Finds a struct by type id, as a map has for its key and value. Follows typedefs. */
+    /** Finds a struct by its type id, such as the id of a map's key or value type. Follows typedefs. */
     public Optional<Struct> struct(int typeId) {
         BtfType type = resolve(typeId);
         return type.kind() == BtfType.STRUCT ? Optional.of(describe(type)) : Optional.empty();
@@ -151,7 +139,9 @@ public final class Btf {
                 pointedTo(definition, "value").map(this::size).orElse(0));
     }
 
-    /** {@code __uint(name, N)} is a pointer to an array of N. */
+    /**
+     * Reads N from a member declared as {@code __uint(name, N)}, which BTF encodes as a pointer to an array of size N.
+     */
     private int number(BtfType definition, String member) {
         return pointedTo(definition, member).map(BtfType::count).orElse(0);
     }

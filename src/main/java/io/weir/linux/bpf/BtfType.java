@@ -5,11 +5,11 @@ import java.util.List;
 /**
  * One raw entry of the BTF type section.
  *
- * @param kind BTF_KIND_*
- * @param size the size in bytes, if the kind has one
- * @param reference the id of the pointer's target, the aliased type or the array's element
+ * @param kind a BTF_KIND_* constant
+ * @param size the size in bytes, for the kinds that have a size
+ * @param reference the type id of a pointer's target, an aliased type or an array's element
  * @param count the number of array elements
- * @param members the members of a struct (value is the bit offset), an enum (value) or a section (type)
+ * @param members the fields of a struct with their bit offsets, the constants of an enum, or the variables of a section
  */
 record BtfType(int kind, String name, int size, int reference, int count, List<Member> members) {
 

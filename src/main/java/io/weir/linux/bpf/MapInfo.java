@@ -1,18 +1,14 @@
 package io.weir.linux.bpf;
 
 /**
- * The properties of a map in the kernel.
+ * The properties of a map in the kernel, from struct bpf_map_info.
  *
- * @param type BPF_MAP_TYPE_* of linux/bpf.h
- * @param id the map's id
- * @param keySize the key's size in bytes; 0 for maps without keys
- * @param valueSize the value's size in bytes; for a per-CPU map, the size for one CPU
- * @param maxEntries capacity
- * @param flags BPF_F_* of map creation
- * @param name up to 15 characters
- * @param btfId id of the BTF object with the map's types; 0 without BTF
- * @param keyTypeId type of the key in that BTF object
- * @param valueTypeId type of the value in that BTF object
+ * @param type a BPF_MAP_TYPE_* constant
+ * @param keySize the key size in bytes; 0 for maps without keys
+ * @param valueSize the value size in bytes; for a per-CPU map, the size for one CPU
+ * @param flags the BPF_F_* flags with which the map was created
+ * @param name the map's name, up to 15 characters
+ * @param btfId the id of the BTF object that defines {@code keyTypeId} and {@code valueTypeId}; 0 without BTF
  */
 public record MapInfo(
         int type,

@@ -10,8 +10,8 @@ import java.lang.foreign.MemorySegment;
 import java.util.function.BiPredicate;
 
 /**
- * Reads the entries of a map in slices, with one system call for each, and lets the caller pause between two slices.
- * Entries that are added or removed in the meantime may be missed. For one thread.
+ * Reads the entries of a map in batches (slices) of one system call each, and lets the caller pause between batches.
+ * Entries that are added or removed during the iteration may be missed. This class is not thread-safe.
  */
 public final class MapSlices implements AutoCloseable {
 
@@ -40,22 +40,21 @@ public final class MapSlices implements AutoCloseable {
     /** @param entries approximate number of entries in a slice */
     MapSlices(BpfMap map, int entries) {
         this.map = map;
-        // The cursor is a bucket number, or a key in a trie.
+        // The kernel's batch cursor is a bucket number for a hash map, and a key for a trie.
         this.cursor = arena.allocate(Math.max(8, map.keySize()), 8);
         this.batch = new Batch(map, Math.min(entries, Math.max(1, map.info().maxEntries())), arena);
     }
 
-    /** Whether there is another slice. */
     public boolean hasNext() {
         return !finished;
     }
 
     /**
-     * Passes the entries of the next slice to the visitor, until the visitor returns false. The memory is only valid
-     * during the call.
+     * Passes the entries of the next batch to the visitor, until the visitor returns false. The memory segments are
+     * valid only during the visitor's call.
      *
-     * @param visitor returns whether to continue
-     * @throws io.weir.linux.KernelException if the map does not support batches (EOPNOTSUPP); the visitor has seen no entry then
+     * @throws io.weir.linux.KernelException with EOPNOTSUPP, before any entry is visited, if the map does not support
+     *     batches
      */
     public void next(BiPredicate<MemorySegment, MemorySegment> visitor) {
         int result = read();

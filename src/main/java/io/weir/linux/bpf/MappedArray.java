@@ -10,8 +10,8 @@ import java.lang.foreign.MemorySegment;
 import java.lang.invoke.VarHandle;
 
 /**
- * An array map that is mapped into memory. A value starts every {@link #stride} bytes, because the kernel rounds up to
- * 8. BPF programs see a single 2-, 4- or 8-byte store complete, and after all stores before it.
+ * A BPF array map that is mapped into memory. The kernel pads each value to a multiple of 8 bytes ({@link #stride}).
+ * Stores of 2, 4 or 8 bytes are atomic, and BPF programs see them in order.
  */
 public final class MappedArray implements AutoCloseable {
 
@@ -43,7 +43,6 @@ public final class MappedArray implements AutoCloseable {
         return entries;
     }
 
-    /** The memory of one value. */
     public MemorySegment value(int index) {
         if (index < 0 || index >= entries) {
             throw new IndexOutOfBoundsException("index " + index + " of an array of " + entries);
@@ -51,7 +50,7 @@ public final class MappedArray implements AutoCloseable {
         return memory.asSlice((long) index * stride, stride);
     }
 
-    /** The memory of the first values. */
+    /** Returns the memory of the first {@code count} values. */
     public MemorySegment values(int count) {
         return memory.asSlice(0, (long) count * stride);
     }
@@ -61,7 +60,7 @@ public final class MappedArray implements AutoCloseable {
         return (short) SHORT.getAcquire(memory, (long) index * Short.BYTES);
     }
 
-    /** Writes 2-byte numbers that follow each other. A reader that sees a later store also sees these numbers. */
+    /** Writes consecutive 2-byte numbers. A release fence makes them visible before any later store. */
     public void writeShorts(int first, short... values) {
         long room = (long) entries * stride / Short.BYTES;
         if (first < 0 || first > room - values.length) {

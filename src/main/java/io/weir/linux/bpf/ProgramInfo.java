@@ -1,4 +1,4 @@
 package io.weir.linux.bpf;
 
-/** A program in the kernel, which keeps 15 characters of its name. */
+/** The id and name of a loaded BPF program. The kernel truncates the name to 15 characters. */
 public record ProgramInfo(int id, String name) {}

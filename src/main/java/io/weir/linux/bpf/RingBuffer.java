@@ -62,7 +62,7 @@ public final class RingBuffer implements AutoCloseable {
                     record.accept(data.asSlice(start + HEADER_BYTES, length).asReadOnly());
                 }
             } finally {
-                POSITION.setRelease(consumer, 0L, position); // also when the consumer has thrown an exception
+                POSITION.setRelease(consumer, 0L, position); // advance even if the callback threw
             }
         }
         return count;

@@ -13,7 +13,7 @@ public enum TcDirection {
         this.attachPoint = attachPoint;
     }
 
-    /** enum bpf_tc_attach_point. */
+    /** Returns this direction as a value of libbpf's enum bpf_tc_attach_point. */
     int attachPoint() {
         return attachPoint;
     }

@@ -17,13 +17,11 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * A TC filter for kernels before 6.6. It belongs to a clsact queueing discipline and is identified by priority and
- * handle. Only the interface holds it, so it outlives the process without a pin.
+ * A classic TC filter on a clsact qdisc, for kernels before 6.6. It stays attached after the process exits, without
+ * being pinned.
  *
- * @param interfaceIndex the interface
- * @param direction ingress or egress
- * @param priority 1 to 65535, lower runs first
- * @param handle number within the priority
+ * @param priority the filter's priority, 1 to 65535; lower priorities run first
+ * @param handle the number that distinguishes filters of the same priority
  */
 public record TcFilter(int interfaceIndex, TcDirection direction, int priority, int handle) {
 
@@ -42,7 +40,7 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
     private static final int REPLACE = 1;
     private static final int BOTH = 3;
 
-    /** Bytes of struct tcmsg. Its last number has the priority in the upper half. */
+    /** The size of struct tcmsg. The upper 16 bits of its last field, tcm_info, are the filter's priority. */
     private static final int TC_MESSAGE = 20;
 
     private static final short RTM_GETTFILTER = 46;
@@ -55,11 +53,7 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
     private static final NativeFunction DETACH = NativeFunction.libbpfInt("bpf_tc_detach", ADDRESS, ADDRESS);
     private static final NativeFunction QUERY = NativeFunction.libbpfInt("bpf_tc_query", ADDRESS, ADDRESS);
 
-    /**
-     * Creates the clsact queueing discipline.
-     *
-     * @return false if it already exists
-     */
+    /** Creates the clsact qdisc. Returns false if it already exists. */
     public static boolean createClsact(int interfaceIndex) {
         try (Arena arena = Arena.ofConfined()) {
             String operation = "making clsact on interface " + interfaceIndex;

@@ -37,7 +37,7 @@ public final class Xdp {
             this.flag = flag;
         }
 
-        /** XDP_FLAGS_* of linux/if_link.h. */
+        /** Returns the XDP_FLAGS_* constant for this mode (linux/if_link.h). */
         int flag() {
             return flag;
         }
@@ -47,10 +47,7 @@ public final class Xdp {
         }
     }
 
-    /**
-     * @param programId the id of the attached program
-     * @param mode the mode; an offloaded program counts as native
-     */
+    /** The id and mode of an attached XDP program. An offloaded program is reported as native. */
     public record Attached(int programId, Mode mode) {}
 
     /** The XDP program of an interface, whichever process attached it. */

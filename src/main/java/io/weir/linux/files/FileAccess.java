@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The access to a file of users who are neither its owner nor in its group. Used for warnings about files that Weir
- * reads from any location; {@link SafePath} refuses unsafe paths instead.
+ * What other users (neither the owner nor the group) can do with a file. This is used only for warnings. Paths that
+ * must be safe are checked by {@link SafePath} instead.
  *
- * @param isReadable whether such users can read the file
- * @param changeable the file if they can write to it, or a parent directory in which they can replace it
+ * @param isReadable whether other users can read the file
+ * @param changeable the file if other users can write to it, or a parent directory in which they can replace it
  */
 public record FileAccess(boolean isReadable, Optional<Path> changeable) {
 
@@ -21,7 +21,7 @@ public record FileAccess(boolean isReadable, Optional<Path> changeable) {
     public static FileAccess of(Path file) {
         try {
             Path real = file.toRealPath();
-            Optional<Entry> found = Entry.of(real).filter(Entry::isFile); // a pipe is gone after the start
+            Optional<Entry> found = Entry.of(real).filter(Entry::isFile); // ignore pipes, which are temporary
             if (found.isEmpty()) {
                 return NONE;
             }

@@ -12,12 +12,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Locks between processes, one for each byte of a file that only its owner can open. The kernel releases a lock when
- * its process ends.
+ * Provides locks between processes. Each lock is one byte of a file that only its owner can open. The kernel releases a
+ * lock when its process exits.
  *
- * <p>Earlier versions take an exclusive lock on another file, which every user could open for reading. So this class
- * also takes a shared lock on that file. It excludes earlier versions, and other users cannot block it, because they
- * can take only shared locks.
+ * <p>Earlier Weir versions take an exclusive lock on a different, world-readable file. To exclude them, this class also
+ * takes a shared lock on that legacy file. Other users cannot block this, because read access allows only shared locks.
  */
 public final class LockFile {
 
@@ -26,14 +25,12 @@ public final class LockFile {
     private final Path file;
     private final Path former;
 
-    /**
-     * The channels stay open: closing any descriptor of a file releases all of the process's locks on it (fcntl(2)).
-     */
+    /** The lock file is never closed: closing any descriptor of a file drops all of the process's locks on it. */
     private @Nullable FileChannel opened;
 
     private @Nullable FileChannel formerOpened;
 
-    /** @param former the file that earlier versions lock */
+    /** @param former the legacy lock file, which earlier Weir versions use */
     public LockFile(Path file, Path former) {
         this.file = file;
         this.former = former;
@@ -50,13 +47,12 @@ public final class LockFile {
     }
 
     /**
-     * Takes a lock.
+     * Tries to lock one byte of the file. Returns empty if another process holds the lock.
      *
-     * @return empty if another process has it
-     * @throws OverlappingFileLockException if this process has it
+     * @throws OverlappingFileLockException if this process already holds the lock
      */
     public Optional<Held> tryLock(long position) throws IOException {
-        FileChannel formerFile = formerFile(); // open it first, so that a failure leaves nothing locked
+        FileChannel formerFile = formerFile(); // open before locking, so that a failure leaves nothing locked
         FileLock lock = file().tryLock(position, 1, false);
         if (lock == null) {
             return Optional.empty();
@@ -71,7 +67,7 @@ public final class LockFile {
 
     /** Takes the lock on byte 0, and waits if another process holds it. */
     public Held lock() throws IOException {
-        FileChannel formerFile = formerFile(); // open it first, so that a failure leaves nothing locked
+        FileChannel formerFile = formerFile(); // open before locking, so that a failure leaves nothing locked
         return new Held(file().lock(0, 1, false), formerFile.lock(0, 1, true));
     }
 
@@ -101,7 +97,7 @@ public final class LockFile {
         return made.channel();
     }
 
-    /** The id of the process that has a lock; empty if none has it. */
+    /** Returns the id of the process that holds a lock; empty if the lock is free. */
     public Optional<Long> holder(long position) throws IOException {
         Optional<Long> holder = holder(file, position);
         return holder.isPresent() ? holder : holder(former, position);
@@ -113,9 +109,10 @@ public final class LockFile {
         }
         String inode = ":" + Files.getAttribute(path, "unix:ino");
         Optional<Long> holder = Optional.empty();
-        // A long list is read in pieces. A lock that is released between two reads can hide one that still exists.
+        // Retry, because /proc/locks is read in chunks, and a line can be skipped if another lock is released
+        // meanwhile.
         for (int again = 0; again <= MAX_READS && holder.isEmpty(); again++) {
-            try (Stream<String> locks = Files.lines(Path.of("/proc/locks"))) { // any user can make it very long
+            try (Stream<String> locks = Files.lines(Path.of("/proc/locks"))) { // streamed, as it can be huge
                 holder = holder(locks, inode, position);
             }
         }
@@ -123,8 +120,9 @@ public final class LockFile {
     }
 
     /**
-     * Finds the lock in the lines of /proc/locks (proc(5)), as in {@code 1: POSIX ADVISORY WRITE 4711 00:1a:123 99 99}: process, file
-     * with its inode, first and last byte. Another file system may have a file with the same inode.
+     * Finds the process that holds a lock, in /proc/locks lines such as {@code 1: POSIX ADVISORY WRITE 4711 00:1a:123
+     * 99 99}. The last fields are the pid, device:inode, first byte and last byte. A file on another file system can
+     * have the same inode, so only trusted processes are accepted.
      */
     private static Optional<Long> holder(Stream<String> locks, String inode, long position) {
         return locks.map(line -> line.trim().split(" +"))

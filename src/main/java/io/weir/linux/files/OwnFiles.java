@@ -31,10 +31,10 @@ public final class OwnFiles {
     /** The directory of runtime files, which a reboot clears. */
     public static final Path RUN = Path.of("/run/weir");
 
-    /** For files that others may read. */
+    /** The permissions for files that all users may read. */
     public static final String FOR_ALL = "rw-r--r--";
 
-    /** For files with client addresses. The operator grants access through the group. */
+    /** The permissions for files that contain client addresses. Operators grant read access through the group. */
     public static final String FOR_GROUP = "rw-r-----";
 
     public static final String FOR_OWNER = "rw-------";
@@ -84,7 +84,7 @@ public final class OwnFiles {
             directory(directory.getParent());
         }
         try {
-            // Others get no write permission, whatever the umask.
+            // Set the permissions explicitly, so that a lax umask cannot make the directory writable by others.
             Files.createDirectory(directory, PosixFilePermissions.asFileAttribute(DIRECTORY));
             openToReaders(directory, DIRECTORY);
             assignToServiceUser(directory);
@@ -94,7 +94,7 @@ public final class OwnFiles {
         return SafePath.resolve(directory);
     }
 
-    /** Overrides a strict umask in {@link #RUN}, whose files other users read, such as keepalived's scripts. */
+    /** Sets the permissions of a file in /run/weir despite a strict umask, because other users' scripts read there. */
     private static void openToReaders(Path made, Set<PosixFilePermission> permissions) throws IOException {
         if (made.startsWith(RUN)) {
             Files.setPosixFilePermissions(made, permissions);
@@ -102,10 +102,10 @@ public final class OwnFiles {
     }
 
     /**
-     * Rotates a log: creates an empty file with the same owner and group, and no wider permissions.
+     * Rotates a log file. The new, empty file has the same owner and group as the old file, and no wider permissions.
      *
      * @param file an existing file, as returned by {@link #open}
-     * @param away the new name of the old file; if empty, the old file is removed
+     * @param away the new name of the old file; if empty, the old file is deleted
      */
     public static void renew(Path file, Optional<Path> away, String permissions) throws IOException {
         Set<PosixFilePermission> allowed = PosixFilePermissions.fromString(permissions);
@@ -122,7 +122,7 @@ public final class OwnFiles {
             Files.setAttribute(file, "unix:gid", group, LinkOption.NOFOLLOW_LINKS);
             Files.setAttribute(file, "unix:uid", user, LinkOption.NOFOLLOW_LINKS);
         } catch (IOException notAllowed) {
-            // Only root can change the owner, and only a group's members can assign that group.
+            // Keep the default ownership. Only root can change the owner, and only a group's members can set the group.
         }
     }
 
@@ -130,16 +130,15 @@ public final class OwnFiles {
         return lines.stream().map(line -> line + "\n").collect(Collectors.joining());
     }
 
-    /** Replaces a file or a symlink atomically. Outside {@link #RUN}, stricter permissions of the old file are kept. */
+    /** Atomically replaces a file or symlink. Outside /run/weir, stricter permissions of the old file are kept. */
     public static void replace(Path path, String text, String permissions) throws IOException {
         Path file = name(path);
         write(file.resolveSibling(file.getFileName() + ".new"), file, text, permissions);
     }
 
     /**
-     * Like {@link #replace}, for a directory that other processes list, so the temporary file must be elsewhere.
-     *
-     * @param unfinished the temporary file, on the same file system
+     * Atomically replaces a file, using {@code unfinished} as the temporary file. This keeps the temporary file out of
+     * a directory that other processes list. Both paths must be on the same file system.
      */
     public static void replaceBy(Path unfinished, Path path, List<String> lines, String permissions)
             throws IOException {
@@ -147,10 +146,8 @@ public final class OwnFiles {
     }
 
     /**
-     * Replaces a file in another user's directory. The file is written in the parent directory and then renamed, so
-     * that user cannot redirect the write.
-     *
-     * @param oldName the name under which an existing file is kept
+     * Replaces a file in a directory that another user owns. The file is written outside that directory and then
+     * renamed into it, so that the owner cannot redirect the write. An existing file is kept as {@code oldName}.
      */
     public static void moveInto(Path directory, String name, String text, String oldName) throws IOException {
         Path foreign = name(directory);
@@ -187,7 +184,7 @@ public final class OwnFiles {
 
     /** Writes a temporary file. */
     private static void fill(Path file, String text, Set<PosixFilePermission> permissions) throws IOException {
-        Files.deleteIfExists(file); // left by a process that was killed
+        Files.deleteIfExists(file); // a killed process may have left the file behind
         try (FileChannel channel = FileChannel.open(
                 file,
                 Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
@@ -213,7 +210,7 @@ public final class OwnFiles {
         try {
             Files.createLink(file, temporary);
         } catch (FileAlreadyExistsException another) {
-            // The other process's file is complete too.
+            // Another process created the file first. It did so atomically, so its file is complete.
         } catch (UnsupportedOperationException noLinks) {
             Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
         } finally {
@@ -253,11 +250,7 @@ public final class OwnFiles {
         }
     }
 
-    /**
-     * Checks a path that other code will use.
-     *
-     * @throws UntrustedFileException if an untrusted user owns or could replace any of its components
-     */
+    /** Throws {@link UntrustedFileException} if an untrusted user owns or could replace a component of the path. */
     public static void require(Path path) throws IOException {
         SafePath.resolve(path);
     }
@@ -275,20 +268,20 @@ public final class OwnFiles {
     }
 
     /**
-     * Removes the group's and others' write permission from this user's directory, if untrusted users have it. A
-     * process without a umask may have granted it.
+     * Removes group and world write permission from a directory of this user, if untrusted users can write to it. A
+     * process with umask 0 may have created the directory that way.
      */
     public static void close(Path path) throws IOException {
         narrow(Entry.of(existing(path)).filter(entry -> entry.isDirectory() && !entry.isSticky()));
     }
 
-    /** Like {@link #close}, for a directory and everything in it that this user owns. */
+    /** Recursively removes untrusted users' write permission from a directory and this user's files in it. */
     public static void closeAll(Path directory) throws IOException {
         close(directory);
         if (Entry.of(existing(directory)).filter(OwnFiles::isOwn).isEmpty()) {
             return;
         }
-        try (Stream<Path> held = Files.list(directory)) { // other users can no longer replace its entries
+        try (Stream<Path> held = Files.list(directory)) { // safe now: others can no longer replace entries
             for (Path each : held.toList()) {
                 if (Files.isDirectory(each, LinkOption.NOFOLLOW_LINKS)) {
                     closeAll(each);
@@ -321,7 +314,7 @@ public final class OwnFiles {
         Files.deleteIfExists(existing(path));
     }
 
-    /** Like {@link #name}, but creates no directory. */
+    /** Resolves the symlinks in the parent directory of a path, without creating the directory. */
     private static Path existing(Path path) throws IOException {
         Path whole = path.toAbsolutePath();
         return SafePath.resolve(whole.resolveSibling(".")).resolve(String.valueOf(whole.getFileName()));

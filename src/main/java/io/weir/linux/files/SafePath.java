@@ -9,8 +9,8 @@ import java.util.Deque;
 import java.util.Optional;
 
 /**
- * Resolves a path from the root, and accepts only components that trusted users own and no other user can replace. So
- * only trusted users can change the result while it is in use.
+ * Resolves a path one component at a time. Each component must belong to a trusted user, and no other user may be able
+ * to replace it. This ensures that only trusted users can change what the path refers to.
  */
 final class SafePath {
 
@@ -47,7 +47,7 @@ final class SafePath {
             Path name = ahead.pop();
             if (name.toString().equals("..")) {
                 place = Optional.ofNullable(place.getParent()).orElse(place);
-                isShared = true; // assume the worst
+                isShared = true; // assume that other users can write to the parent directory
             } else if (!name.toString().isEmpty() && !name.toString().equals(".")) {
                 Optional<Entry> entry = Entry.of(place.resolve(name));
                 if (entry.isEmpty()) {
@@ -79,7 +79,7 @@ final class SafePath {
         }
     }
 
-    /** Checks that a trusted user owns the entry, because the owner controls its content or target. */
+    /** Checks that a trusted user owns the entry, because an owner controls a file's content or a link's target. */
     static void requireOwner(Entry entry, Trust trust) throws IOException {
         if (!trust.has(entry.user()) && (entry.isLink() || !Trust.isServiceUser(entry.user()))) {
             throw new UntrustedFileException(entry.path() + " belongs to the user " + entry.owner()
@@ -89,7 +89,8 @@ final class SafePath {
     }
 
     private void require(Entry entry) throws IOException {
-        // A regular file may have another owner, as logrotate sets it. That cannot redirect to other files.
+        // A regular file cannot redirect to another file, so any user may own it (logrotate changes owners). This does
+        // not apply in a directory that other users can write to.
         if (!entry.isFile() || isShared) {
             requireOwner(entry, trust);
         }
@@ -98,7 +99,7 @@ final class SafePath {
                     + ", and could lead weir to other files by it: forbid that (chmod go-w " + entry.path()
                     + "), or name another place");
         }
-        // Where the kernel allows hard links to other users' files, an untrusted user may have created this name.
+        // In a shared directory, an untrusted user could have created this entry as a hard link to another file.
         if (isShared && entry.isFile() && entry.names() > 1) {
             throw new UntrustedFileException(entry.path()
                     + " has another name elsewhere, and others may write to its directory: remove it, or name another"

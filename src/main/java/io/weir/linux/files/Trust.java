@@ -16,8 +16,8 @@ import java.util.stream.Stream;
 record Trust(int self, Set<Integer> users, Set<Integer> groups) {
 
     /**
-     * Lower group ids belong to the system, and distributions assign directories to them, such as /var/log to syslog on
-     * Ubuntu. Login users are in groups from this id on, and in {@link #USERS_GROUP}.
+     * The first group id of login users. Lower ids, except {@link #USERS_GROUP}, are system groups and are trusted,
+     * because distributions assign directories to them (on Ubuntu, /var/log belongs to syslog).
      */
     private static final int FIRST_LOGIN_GROUP = 1000;
 
@@ -38,7 +38,7 @@ record Trust(int self, Set<Integer> users, Set<Integer> groups) {
         return new Trust(user, Set.copyOf(users), Set.copyOf(groups));
     }
 
-    /** The effective id. The line has the real, effective, saved and file system id. */
+    /** Returns the effective id (the second number) from the "Uid:" or "Gid:" line of /proc/PID/status. */
     static int id(List<String> status, String name) {
         return status.stream()
                 .filter(line -> line.startsWith(name))
@@ -62,8 +62,8 @@ record Trust(int self, Set<Integer> users, Set<Integer> groups) {
     }
 
     /**
-     * Whether the user runs Weir as a service, which is true of the owner of /run/weir: only root can assign that
-     * directory. A command that root runs trusts this user, and must not create files that lock the service out.
+     * Whether this is the user that the Weir service runs as, identified as the owner of /run/weir. Only root can set
+     * that owner. Commands that root runs trust this user, and must not create files that the user cannot access.
      */
     static boolean isServiceUser(int user) throws IOException {
         return Entry.of(OwnFiles.RUN)

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Checks a process's owner, because any user can run a process with a trusted name. */
+/** Checks whether a trusted user owns a process. A process name proves nothing, because any user can choose it. */
 public final class TrustedProcess {
 
     private TrustedProcess() {}

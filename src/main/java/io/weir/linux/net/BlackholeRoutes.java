@@ -7,7 +7,7 @@ import io.weir.linux.Libc;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Manages one owner's blackhole host routes, in the calling thread's network namespace. */
+/** Adds and removes blackhole host routes in the calling thread's network namespace. */
 public final class BlackholeRoutes {
 
     private static final int RTM_NEWROUTE = 24;
@@ -17,17 +17,17 @@ public final class BlackholeRoutes {
     private static final int RTA_PRIORITY = 6;
     private static final int NLM_F_EXCL = 0x200;
 
-    /** The routing protocol id of these routes. No routing daemon uses it (/etc/iproute2/rt_protos). */
+    /** The routing protocol id that marks Weir's routes. /etc/iproute2/rt_protos assigns it to no routing daemon. */
     private static final int PROTOCOL = 87;
 
     private final int metric;
 
-    /** @param metric the route metric that identifies the owner; not 0 */
+    /** @param metric a non-zero route metric that distinguishes this instance's routes from those of other instances */
     public BlackholeRoutes(int metric) {
         this.metric = metric;
     }
 
-    /** Returns the owner's routes in all tables. */
+    /** Returns the routes with this instance's protocol id and metric, from all routing tables. */
     public List<KernelRoutes.Route> all() {
         List<KernelRoutes.Route> found = new ArrayList<>();
         KernelRoutes.forEach(route -> {
@@ -38,7 +38,7 @@ public final class BlackholeRoutes {
         return found;
     }
 
-    /** Leaves an existing route unchanged, so that the kernel sends no change event. */
+    /** Adds a route. An existing route is left unchanged, so that the kernel sends no change event. */
     public void add(int table, byte[] address) {
         change("adding a route", RTM_NEWROUTE, NetlinkMessage.NLM_F_CREATE | NLM_F_EXCL, table, address, Errno.EEXIST);
     }

@@ -50,10 +50,10 @@ public final class KernelRoutes {
             List<Hop> hops,
             int protocol) {}
 
-    /** @param gateway 4 or 16 bytes; empty if the destination is on this link */
+    /** A next hop. {@code gateway} has 4 or 16 bytes, or is empty if the destination is on the link. */
     public record Hop(int interfaceIndex, byte[] gateway) {}
 
-    /** Streams the routes, because a router can have a million. */
+    /** Passes each route to {@code reader} without building a list, because a router can have a million routes. */
     public static void forEach(Consumer<Route> reader) {
         try (NetlinkSocket socket = NetlinkSocket.route()) {
             socket.forEach("routes", RTM_GETROUTE, new byte[ROUTE], message -> {

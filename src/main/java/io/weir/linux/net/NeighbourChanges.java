@@ -6,25 +6,22 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds the neighbour events that change a MAC address. The kernel also reports each step between reachable and stale,
- * about twice a minute for each neighbour. Only a changed or lost MAC address makes a cached next hop wrong.
+ * Filters netlink neighbour events. Only a changed or lost MAC address invalidates a cached next hop. The kernel also
+ * reports every transition between reachable and stale, about twice a minute per neighbour; those are ignored.
  */
 final class NeighbourChanges {
 
-    /**
-     * The number of neighbours to remember. When it is exceeded, all are forgotten, which costs one needless route
-     * lookup for each flow.
-     */
+    /** The maximum size of {@link #addresses}. A full map is cleared, which costs one extra route lookup per flow. */
     private static final int MAX_NEIGHBOURS = 65536;
 
     private final Map<Key, ByteBuffer> addresses = new HashMap<>();
 
     private record Key(int interfaceIndex, ByteBuffer destination) {}
 
-    /** Whether netlink messages contain more than confirmations of known neighbours. */
+    /** Whether a netlink datagram contains any event other than a neighbour whose MAC address is unchanged. */
     boolean isRelevant(byte[] datagram) {
         List<NetlinkMessage> messages = NetlinkMessage.all(datagram);
-        boolean isRelevant = messages.isEmpty(); // truncated, so it may be
+        boolean isRelevant = messages.isEmpty(); // a truncated datagram could contain any event
         for (NetlinkMessage message : messages) {
             boolean isNeighbour =
                     message.type() == Neighbours.RTM_NEWNEIGH || message.type() == Neighbours.RTM_DELNEIGH;
@@ -37,7 +34,7 @@ final class NeighbourChanges {
         Key key = new Key(entry.interfaceIndex(), ByteBuffer.wrap(entry.address()));
         ByteBuffer address = ByteBuffer.wrap(entry.mac());
         if (isDeleted || !address.hasRemaining()) {
-            // A failed address resolution changes nothing: no next hop was cached for it.
+            // Ignore a failed resolution of an unknown neighbour, because no next hop was cached for it.
             return addresses.remove(key) != null || address.hasRemaining();
         }
         if (addresses.size() >= MAX_NEIGHBOURS) {

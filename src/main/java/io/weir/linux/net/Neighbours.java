@@ -99,7 +99,7 @@ public final class Neighbours implements AutoCloseable {
                         : OptionalInt.empty());
     }
 
-    /** Triggers resolution, as a packet to the neighbour would. This resets a fixed, managed or learned entry. */
+    /** Starts address resolution, as sending a packet would. A permanent, managed or learned entry is reset. */
     public void use(int interfaceIndex, byte[] address) {
         socket.change(
                 "asking a neighbour",
@@ -109,10 +109,10 @@ public final class Neighbours implements AutoCloseable {
     }
 
     /**
-     * Makes a neighbour managed, and resolves its MAC address if necessary. NTF_EXT_LEARNED keeps a full table from
-     * evicting the entry. Kernels before 5.16 resolve it only once.
+     * Asks the kernel to resolve a neighbour's MAC address and keep it resolved (NTF_EXT_MANAGED). Kernels before 5.16
+     * resolve it only once. NTF_EXT_LEARNED prevents the entry's eviction from a full table.
      *
-     * @param protocol the id to mark the entry with
+     * @param protocol the routing protocol id (RTPROT_*) that marks the entry as ours
      */
     public void manage(int interfaceIndex, byte[] address, int protocol) {
         NetlinkBody entry = entry(interfaceIndex, address, 0, NTF_USE | NTF_EXT_LEARNED, protocol)
@@ -125,12 +125,12 @@ public final class Neighbours implements AutoCloseable {
     }
 
     /**
-     * Probes a managed neighbour's MAC address now, instead of after the kernel's 15 to 45 seconds. The address stays
-     * in use during the probe.
+     * Probes a managed neighbour now, instead of waiting 15 to 45 seconds for the kernel to do so. The cached MAC
+     * address stays in use during the probe.
      */
     public void confirm(int interfaceIndex, byte[] address, int protocol) {
         socket.change("asking a neighbour", RTM_NEWNEIGH, 0, entry(interfaceIndex, address, NUD_PROBE, 0, protocol));
-        manage(interfaceIndex, address, protocol); // setting the state has cleared the managed flag
+        manage(interfaceIndex, address, protocol); // restore the managed flag, which the state change cleared
     }
 
     /** Turns a managed neighbour into a normal entry, which ages and expires when it is unused. */

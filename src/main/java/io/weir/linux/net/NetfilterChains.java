@@ -10,7 +10,7 @@ import java.util.List;
  */
 public final class NetfilterChains {
 
-    /** NFNL_SUBSYS_NFTABLES in the upper byte. */
+    /** The netlink message type that lists chains. Its upper byte is NFNL_SUBSYS_NFTABLES. */
     private static final int NFT_MSG_GETCHAIN = 10 << 8 | 4;
 
     /** Bytes of struct nfgenmsg. */
@@ -27,7 +27,7 @@ public final class NetfilterChains {
 
     private NetfilterChains() {}
 
-    /** @param drops whether its policy is to drop */
+    /** An nftables base chain. {@code drops} is true if the chain's default policy is "drop". */
     public record Chain(boolean drops, boolean hasRules) {}
 
     /**

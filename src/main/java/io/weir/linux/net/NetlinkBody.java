@@ -13,10 +13,7 @@ final class NetlinkBody {
 
     private final ByteBuffer buffer = ByteBuffer.allocate(ROOM).order(ByteOrder.nativeOrder());
 
-    /**
-     * Appends a struct as 4-byte words. Callers pack smaller members in little-endian order, the only one that the data
-     * path supports.
-     */
+    /** Appends a struct as 4-byte words. Callers pack smaller fields in little-endian order; Weir supports no other. */
     NetlinkBody numbers(int... values) {
         for (int value : values) {
             buffer.putInt(value);

@@ -27,10 +27,8 @@ public record NetlinkMessage(int type, ByteBuffer body) {
     static final short NLM_F_ACK = 4;
     static final short NLM_F_DUMP = 0x300;
 
-    /** Replaces an existing object. */
     static final int NLM_F_REPLACE = 0x100;
 
-    /** Creates the object if it does not exist. */
     static final int NLM_F_CREATE = 0x400;
 
     /** The bits of an attribute's type. The other bits are flags for nesting and byte order. */
@@ -52,7 +50,7 @@ public record NetlinkMessage(int type, ByteBuffer body) {
         return messages;
     }
 
-    /** @param flags NLM_F_* */
+    /** Builds a netlink request with the given NLM_F_* flags. */
     static byte[] request(int type, int flags, byte[] body) {
         return ByteBuffer.allocate(HEADER + body.length)
                 .order(ByteOrder.nativeOrder())
@@ -64,7 +62,6 @@ public record NetlinkMessage(int type, ByteBuffer body) {
                 .array();
     }
 
-    /** Whether this message ends a list. */
     boolean isEnd() {
         return type == NLMSG_DONE;
     }

@@ -37,26 +37,20 @@ public final class NetlinkSocket implements AutoCloseable {
         return Libc.socket("opening a netlink socket", AF_NETLINK, Libc.SOCK_RAW_CLOEXEC, protocol);
     }
 
-    /** For routes, traffic control and interfaces (NETLINK_ROUTE). */
+    /** Opens a NETLINK_ROUTE socket, which manages routes, interfaces and traffic control. */
     public static NetlinkSocket route() {
         return new NetlinkSocket(NETLINK_ROUTE);
     }
 
-    /** For the packet filter (NETLINK_NETFILTER). */
     static NetlinkSocket netfilter() {
         return new NetlinkSocket(NETLINK_NETFILTER);
     }
 
-    /** For generic netlink families, which are looked up by name (NETLINK_GENERIC). */
     static NetlinkSocket generic() {
         return new NetlinkSocket(NETLINK_GENERIC);
     }
 
-    /**
-     * Requests one object, and returns the reply.
-     *
-     * @param what the requested object for the error message, as in "a route"
-     */
+    /** Requests one object, and returns the reply. {@code what} names the object in errors, as in "a route". */
     List<NetlinkMessage> get(String what, int type, NetlinkBody body) {
         return request(what, NetlinkMessage.request(type, 0, body.bytes()));
     }
@@ -70,12 +64,10 @@ public final class NetlinkSocket implements AutoCloseable {
     }
 
     /**
-     * Requests a list.
+     * Sends a dump request, and returns all messages of the reply.
      *
-     * @param what the requested objects for the error message, as in "interfaces"
-     * @param type the message type
-     * @param body the bytes after the header
-     * @throws KernelException if the kernel refuses
+     * @param what the name of the objects in error messages, such as "interfaces"
+     * @throws KernelException if the kernel refuses the request
      */
     public List<NetlinkMessage> list(String what, int type, byte[] body) {
         List<NetlinkMessage> all = new ArrayList<>();

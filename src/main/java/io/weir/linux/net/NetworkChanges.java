@@ -21,7 +21,7 @@ public final class NetworkChanges implements AutoCloseable {
     private static final int SO_RCVBUF = 8;
     private static final int RECEIVE_BYTES = 1 << 20;
 
-    /** RTMGRP_LINK, NEIGH, IPV4_IFADDR, IPV4_ROUTE, IPV6_IFADDR, IPV6_ROUTE; RTNLGRP_IPV4_NETCONF and IPV6_NETCONF, for forwarding. */
+    /** The netlink multicast groups for links, neighbours, addresses, routes and netconf (the forwarding setting). */
     private static final int GROUPS = 0x1 | 0x4 | 0x10 | 0x40 | 0x100 | 0x400 | 1 << 23 | 1 << 24;
 
     private static final NativeFunction OPTION =
@@ -53,10 +53,8 @@ public final class NetworkChanges implements AutoCloseable {
     }
 
     /**
-     * Waits for the next change that can affect a cached next hop. A neighbour that only ages or is confirmed does not
-     * count.
-     *
-     * @return false once closed
+     * Waits for a network change that can invalidate a cached next hop. Returns false after {@link #close}. Neighbour
+     * events that leave the MAC address unchanged are ignored.
      */
     public boolean await() {
         try (Arena arena = Arena.ofConfined()) {
@@ -70,13 +68,13 @@ public final class NetworkChanges implements AutoCloseable {
         }
     }
 
-    /** Ends the wait. */
+    /** Wakes up the thread that is blocked in {@link #await}. */
     @Override
     public void close() {
         poll.end();
     }
 
-    /** The waiting thread calls this after its last wait. */
+    /** Closes the socket. The thread that calls {@link #await} must call this when it is done. */
     public void release() {
         poll.release();
     }

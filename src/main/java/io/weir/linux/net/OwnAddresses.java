@@ -15,12 +15,7 @@ public final class OwnAddresses {
 
     private OwnAddresses() {}
 
-    /**
-     * An address of this host.
-     *
-     * @param address 4 or 16 bytes in network order
-     * @param prefixLength the prefix length of its network
-     */
+    /** An address of this host (4 or 16 bytes in network order), with its interface and prefix length. */
     public record Held(int interfaceIndex, byte[] address, int prefixLength) {}
 
     /** The addresses, each with 4 or 16 bytes in network order. */
@@ -28,7 +23,6 @@ public final class OwnAddresses {
         return held().stream().map(Held::address).toList();
     }
 
-    /** The addresses with their interfaces. */
     public static List<Held> held() {
         try (NetlinkSocket socket = NetlinkSocket.route()) {
             return socket.list("addresses", RTM_GETADDR, new byte[ADDRESS]).stream()

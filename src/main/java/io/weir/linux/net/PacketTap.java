@@ -46,7 +46,7 @@ public final class PacketTap implements AutoCloseable {
     private static final NativeFunction RECEIVE =
             NativeFunction.libc("recvfrom", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT, ADDRESS, ADDRESS);
 
-    /** With protocol 0, the socket receives nothing until it is bound, and by then the filter is attached. */
+    /** The socket is opened with protocol 0, so it receives nothing until the filter is attached and it is bound. */
     private final Descriptor socket = Libc.socket("opening a packet socket", AF_PACKET, Libc.SOCK_DGRAM_CLOEXEC, 0);
 
     /** @param head the packet's first bytes, from its IP header on */

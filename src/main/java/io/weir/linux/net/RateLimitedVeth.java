@@ -38,7 +38,7 @@ public record RateLimitedVeth(int first, int second) {
 
     private static final int MAX_MTU = 65_535;
 
-    /** Bytes added to each packet's size, so that the limit is nearly the same packet rate for all sizes. */
+    /** The overhead that TBF adds to each packet's size. It is large, so the byte limit acts as a packet rate limit. */
     private static final int OVERHEAD = 60_000;
 
     private static final int USUAL_PACKET = 1_500;
@@ -113,7 +113,7 @@ public record RateLimitedVeth(int first, int second) {
 
     private static void limitRate(int index, int perSecond, int room) {
         int rate = Math.multiplyExact(USUAL_PACKET + OVERHEAD, perSecond);
-        // struct tc_tbf_qopt: two of struct tc_ratespec, then limit, buffer and mtu
+        // struct tc_tbf_qopt: rate and peakrate (each a struct tc_ratespec), then limit, buffer and mtu
         NetlinkBody queue = new NetlinkBody()
                 .numbers(LINKLAYER_ETHERNET << 8 | OVERHEAD << 16, 0, rate)
                 .numbers(0, 0, 0)
@@ -130,7 +130,7 @@ public record RateLimitedVeth(int first, int second) {
                                 new NetlinkBody().put(TCA_TBF_PARMS, queue).put(TCA_TBF_BURST, 2 * MAX_MTU)));
     }
 
-    /** Starts a message with a struct ifinfomsg. With index 0, an attribute names the interface. */
+    /** Starts a message with a struct ifinfomsg. If the index is 0, the caller must add the interface's name. */
     private static NetlinkBody link(int index) {
         return new NetlinkBody().numbers(0, index, 0, 0);
     }

@@ -51,11 +51,7 @@ public final class RoutingTable implements AutoCloseable {
                 .findFirst();
     }
 
-    /**
-     * Whether an address belongs to this host.
-     *
-     * @param address 4 or 16 bytes, network order
-     */
+    /** Whether an address (4 or 16 bytes in network order) belongs to this host. */
     public boolean isOwn(byte[] address) {
         return routes(address, 0, RTN_LOCAL).findAny().isPresent();
     }

@@ -5,10 +5,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The XDP features that network drivers report at present, from kernel 6.3 on (family "netdev", linux/netdev.h). Most
- * drivers accept redirected frames only while an XDP program runs on the interface, and report the feature only then.
+ * The XDP features that a network driver currently reports (Linux 6.3 or newer, linux/netdev.h). Most drivers accept
+ * redirected frames, and report that feature, only while an XDP program is attached to the interface.
  *
- * @param bits NETDEV_XDP_ACT_*
+ * @param bits the NETDEV_XDP_ACT_* flags
  */
 public record XdpFeatures(long bits) {
 
@@ -35,7 +35,7 @@ public record XdpFeatures(long bits) {
         return (bits & NDO_XMIT) != 0;
     }
 
-    /** Whether it also accepts frames that consist of several buffers. */
+    /** Whether the interface accepts redirected frames that consist of several buffers. */
     public boolean takesScattered() {
         return (bits & NDO_XMIT_SG) != 0;
     }
