@@ -124,17 +124,15 @@ public final class LoadBalancer implements Operations {
         return node.connections();
     }
 
-    /** Lists and clears the client-to-server entries of stored session persistence. */
+    /** Lists and clears the session persistence table, which maps clients to servers. */
     public Persistence persistence() {
         return node.persistence();
     }
 
-    /** Statistics and events of connections. */
     public Stats stats() {
         return node.stats();
     }
 
-    /** The status and operations of this node's cluster. */
     public Cluster cluster() {
         return node.cluster();
     }

@@ -9,7 +9,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Where the program begins. */
 public final class Main {
 
     private static final int S_IFMT = 0170000;
@@ -30,7 +29,10 @@ public final class Main {
         System.exit(exitCode);
     }
 
-    /** A pipe refuses output only when its reader has all it wants, as {@code head} and {@code grep -q} have. That is no failure. */
+    /**
+     * Whether stdout is a pipe or a socket. A write error is then not a failure: it only means that the reader, such as
+     * {@code head} or {@code grep -q}, has exited early.
+     */
     private static boolean isPiped() {
         try {
             int type = (int) Files.getAttribute(Path.of("/proc/self/fd/1"), "unix:mode") & S_IFMT;

@@ -24,19 +24,19 @@ public final class ConfigCodec {
         return HiddenSecrets.hide(ConfigTree.of(desired));
     }
 
-    /** As {@link #tree}, but hides the arguments of {@code :commands}. For callers with the read-only key. */
+    /** Like {@link #tree}, but also hides the arguments of {@code :commands}, for callers with the read-only key. */
     public static Map<String, Object> readOnlyTree(Desired desired) {
         Settings settings = desired.settings();
         return tree(
                 new Desired(desired.proxies(), settings.withCommands(Secrets.withoutArguments(settings.commands()))));
     }
 
-    /** Parses the source of a route in a path or query. */
+    /** Parses a source route's client prefix or host name, as given in a URL. */
     public static SourceRoute.Source source(String text) {
         return checked(() -> ConfigParts.source(text));
     }
 
-    /** Parses and normalizes the server name of an SNI route in a path or query. */
+    /** Parses and normalizes an SNI route's server name, as given in a URL. */
     public static String sniHostname(String text) {
         return checked(() -> ConfigParts.sniHostname(text));
     }
@@ -50,7 +50,7 @@ public final class ConfigCodec {
         }
     }
 
-    /** Includes the line numbers if the configuration came from a file. */
+    /** Converts configuration errors to an HTTP error, with line numbers if the configuration came from a file. */
     public static HttpError refusal(ConfigException refused) {
         return HttpError.invalid(refused.errors().stream()
                 .map(error -> new HttpError.Detail(

@@ -7,24 +7,24 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Revisions of a node's configuration, and its differences from the peers and from its file. */
+/** Gives access to a node's configuration revisions, and compares its configuration with peers and its file. */
 public interface Configurations {
 
-    /** The node's revisions; empty without {@code :revisions true}. */
+    /** The node's history of configuration revisions; empty unless {@code :revisions} is enabled. */
     Optional<? extends Revisions> revisions();
 
     /**
-     * The differences from this node to each live peer, by peer name. Empty for a peer that does not report its
-     * configuration.
+     * Compares this node's configuration with that of each live peer, and returns the differences by peer name. The
+     * value is empty for a peer that does not report its configuration.
      */
     Map<String, Optional<List<Change>>> toPeers();
 
     /**
-     * The differences from the running configuration to the node's file; empty if the file is not expected to be
-     * complete.
+     * Returns the differences between the running configuration and the node's configuration file. Returns empty if the
+     * node has no file, or uses revisions.
      */
     Optional<List<Change>> toFile();
 
-    /** The {@code weir setup} options that let one new node join. */
+    /** Creates an invitation for one new node, and returns the {@code weir setup} options with which it joins. */
     String invite();
 }

@@ -18,7 +18,6 @@ public final class HiddenSecrets {
 
     private HiddenSecrets() {}
 
-    /** Returns the configuration without its secrets. */
     static Map<String, Object> hide(Map<String, Object> whole) {
         Map<String, Object> shown = new LinkedHashMap<>(whole);
         for (String path : Secrets.PATHS) {
@@ -38,11 +37,7 @@ public final class HiddenSecrets {
         return complete(tree, path -> find(known, List.of(path.split("\\."))));
     }
 
-    /**
-     * Fills in the secrets that the tree lacks.
-     *
-     * @param secret returns the secret for a path, if there is one
-     */
+    /** Fills in the secrets that the tree lacks. The function {@code secret} looks up a secret by its key path. */
     public static Object complete(Object tree, Function<String, Optional<Object>> secret) {
         Object whole = tree;
         for (String path : Secrets.PATHS) {
@@ -58,7 +53,7 @@ public final class HiddenSecrets {
         return whole;
     }
 
-    /** Returns a copy of the tree in which {@code change} was applied to the section that holds the path's last key. */
+    /** Returns a copy of the configuration tree, with {@code change} applied to the map that the path leads to. */
     private static Object change(Object tree, List<String> path, BiConsumer<Map<Object, Object>, String> change) {
         if (!(tree instanceof Map<?, ?> section)) {
             return tree;

@@ -23,7 +23,6 @@ public final class HttpError extends RuntimeException {
     public record ErrorView(String error, String code, List<Detail> details) {}
 
     /**
-     * @param status the HTTP status
      * @param code a machine-readable code in kebab-case
      * @param message one line that states what failed, where, and what to do
      */

@@ -44,7 +44,7 @@ public final class HttpErrors {
         };
     }
 
-    /** For an unknown proxy or target, names the most similar one that exists. */
+    /** If the request named an unknown proxy or target, suggests the most similar existing name. */
     private static String suggestion(RefusedException refused, Supplier<Snapshot> status) {
         Optional<String> unknown = refused.target().map(Endpoint::toString).or(refused::proxy);
         if (unknown.isEmpty()) {

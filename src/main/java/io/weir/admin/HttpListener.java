@@ -60,7 +60,7 @@ public record HttpListener(String name, String configKey, IpAddress bind, int po
         return connector;
     }
 
-    /** The error for a failed start. It quotes the root cause, which comes from the operating system. */
+    /** Creates the exception for a failed start. Its message quotes the operating system's error. */
     public IllegalStateException startFailure(Exception failure) {
         Throwable cause = failure;
         while (cause.getCause() != null) {
@@ -72,12 +72,12 @@ public record HttpListener(String name, String configKey, IpAddress bind, int po
                 failure);
     }
 
-    /** Sends a complete response as the last one on its connection. */
+    /** Sends a complete response, and then closes the connection. */
     public static void sendAndClose(Response response, int status, String type, byte[] body, Callback callback) {
         response.setStatus(status);
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, type);
         response.getHeaders().put(HttpHeader.CONTENT_LENGTH, body.length);
-        // Jetty closes the connection, but does not send this header itself.
+        // Jetty closes the connection afterwards, but does not send "Connection: close" by itself.
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
         response.write(true, ByteBuffer.wrap(body), callback);
     }

@@ -14,7 +14,7 @@ final class JsonWording {
     private static final Pattern MAP = Pattern.compile("\\{(:(?:[^{}]|\\{…})*)}");
     private static final Pattern FORM = Pattern.compile("\"[^\"]*\"|\\[[^\\]]*]|\\S+");
 
-    /** Matches a string or a keyword. Strings are left unchanged, because they may quote the caller's input. */
+    /** Matches a quoted string or an EDN keyword. Strings are matched only to skip them: they may quote user input. */
     private static final Pattern KEYWORD = Pattern.compile("\"[^\"]*\"|(?<![\\w:]):([a-z][a-z0-9-]*)");
 
     private JsonWording() {}

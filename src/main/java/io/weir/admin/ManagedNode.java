@@ -74,34 +74,36 @@ public record ManagedNode(
         RefusedCalls refused,
         String version) {
 
-    /** The current settings, whose defaults apply to new parts of the configuration. */
+    /** The current global settings. They supply the defaults for proxies and targets that a request adds. */
     public Settings settings() {
         return operations.status().settings().orElse(Settings.DEFAULT);
     }
 
-    /** Finds a proxy or refuses the request. Handlers call this first, to report an unknown proxy before body errors. */
+    /** Finds a proxy, or throws. Handlers call this first, so that an unknown proxy is reported before body errors. */
     public ProxyStatus proxy(String name) {
         return operations.proxies().find(name).orElseThrow(() -> RefusedException.unknownProxy(name));
     }
 
-    /** Changes one weight atomically, so that concurrent changes to the group are preserved. */
+    /** Changes one target's weight atomically, so that concurrent changes to other targets are not lost. */
     @FunctionalInterface
     public interface Weights {
-        /** Sets a target's weight. Without {@code source} and {@code hostname}, changes the default group. */
+        /**
+         * Sets a target's weight in the source route or SNI route that is given, or else in the proxy's default group.
+         */
         void set(String proxy, Optional<Source> source, Optional<String> hostname, String target, int weight);
     }
 
-    /** Controls standby. A node in standby takes no VIP, even after a reboot. */
+    /** Takes the node out of service, and back in. A node in standby holds no VIP, even after a reboot. */
     public interface Standby {
 
         boolean isOn();
 
-        /** Whether a forced standby could not be written to disk, and so ends with the next reboot. */
+        /** Whether standby will end at the next reboot, because it was forced and could not be saved to disk. */
         boolean endsWithReboot();
 
         /**
-         * Waits until other nodes can take over the connections, then hands the VIPs over. Refused with NOT_NOW if no
-         * node can.
+         * Enters standby: waits until other nodes can take over the connections, then hands the VIPs over. Throws
+         * RefusedException (NOT_NOW) if no other node can take over.
          *
          * @param force whether to hand over without waiting
          * @return the reason why traffic may still arrive in standby; empty if the VIPs have left this node
@@ -114,23 +116,18 @@ public record ManagedNode(
     /** Replaces the whole running configuration. If a method throws {@link HttpError}, nothing has changed. */
     public interface Reload {
 
-        /**
-         * Reads the configuration file again.
-         *
-         * @param dry whether to only report what would change
-         */
+        /** Reloads the configuration file. If {@code dry} is set, only reports what would change. */
         Outcome file(boolean dry);
 
         /**
          * Applies a configuration from a request. It stays in force until the file is read again.
          *
-         * @param tree the configuration, with the keys of the file
+         * @param tree the parsed JSON, which has the same keys as the configuration file
          * @param dry whether to only report what would change
          */
         Outcome sent(Object tree, boolean dry);
     }
 
-    /** @param message a one-line summary */
     public record Outcome(String message, List<Change> changes) {
 
         public Outcome {

@@ -40,7 +40,6 @@ public final class RefusedCalls {
             this.logText = logText;
         }
 
-        /** The value of the metric's label. */
         String label() {
             return name().toLowerCase(Locale.ROOT);
         }
@@ -56,10 +55,7 @@ public final class RefusedCalls {
         this(System::nanoTime, LOG::warn);
     }
 
-    /**
-     * @param nanos the clock, in nanoseconds
-     * @param log receives each log line
-     */
+    /** @param nanos supplies the current time in nanoseconds */
     RefusedCalls(LongSupplier nanos, Consumer<String> log) {
         this.log = log;
         for (Reason reason : Reason.values()) {

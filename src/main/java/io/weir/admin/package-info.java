@@ -1,7 +1,7 @@
 /**
- * The admin API: HTTP and JSON on top of the Java API. This package holds its error responses, the shared Jetty setup,
- * and its interface to the node ({@link io.weir.admin.ManagedNode}) and its adapter for the configuration parser ({@link
- * io.weir.admin.ConfigCodec}). Each subpackage uses only those listed before it:
+ * The admin API, which exposes the Java API as HTTP and JSON. This package holds the error responses, the shared Jetty
+ * setup, the interface to the node ({@link io.weir.admin.ManagedNode}) and the adapter for the configuration parser
+ * ({@link io.weir.admin.ConfigCodec}). Each subpackage uses only those listed before it:
  * <ul>
  * <li>{@code views}: the node's state as JSON
  * <li>{@code routes}: the operations

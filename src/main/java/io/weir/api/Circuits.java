@@ -9,8 +9,8 @@ import java.util.Optional;
 /**
  * Circuit breakers, which stop new connections to targets whose connections fail.
  *
- * <p>An empty {@code proxy} means every proxy that has the target. Changes are refused with UNKNOWN_PROXY or
- * UNKNOWN_TARGET, and with NOT_NOW if the circuit's current state does not allow them.
+ * <p>An empty {@code proxy} means every proxy that has the target. Changes throw RefusedException: UNKNOWN_PROXY,
+ * UNKNOWN_TARGET, or NOT_NOW if the circuit's current state does not allow the change.
  */
 public interface Circuits {
 
@@ -27,10 +27,10 @@ public interface Circuits {
     /** Stops new connections to the target until {@link #close} or {@link #reset}. */
     void open(Optional<String> proxy, Endpoint target);
 
-    /** Closes the circuit. The target gets its weight back in steps. */
+    /** Closes the circuit. The target's weight is restored gradually. */
     void close(Optional<String> proxy, Endpoint target);
 
-    /** Closes the circuit and forgets all errors. The target gets all of its weight at once. */
+    /** Closes the circuit and clears its error counts. The target's full weight is restored at once. */
     void reset(Optional<String> proxy, Endpoint target);
 
     /** Subscribes to state changes of all circuits. */

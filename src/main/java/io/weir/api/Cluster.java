@@ -18,25 +18,24 @@ public interface Cluster {
     /** The implementation for a node that is not in a cluster. */
     Cluster NONE = new NoCluster();
 
-    /** The present state. Does not block. */
+    /** Returns the current state of the cluster without blocking. */
     ClusterStatus status();
 
-    /** Describes the state that this node must still receive from peers before it is ready; empty if there is none. */
+    /** Describes what this node must still receive from its peers before it is ready; empty if nothing is missing. */
     default Optional<String> behind() {
         return status().behind();
     }
 
-    /** A node's display name: its ID, or its host name if the ID is generated (with the ID if that is ambiguous). */
+    /** A node's display name. This is its configured ID, or else its host name, plus its ID if that is not unique. */
     default String nameOf(NodeId node) {
         return node.name();
     }
 
-    /** Whether this node takes part in a cluster. */
     default boolean isRunning() {
         return status().state() == ClusterStatus.State.RUNNING;
     }
 
-    /** The names of all members, including this node and suspected ones. */
+    /** The IDs of all members, including this node and members that are suspected to be dead. */
     default Set<NodeId> present() {
         Set<NodeId> present = new TreeSet<>();
         status().nodes().stream()
@@ -56,7 +55,6 @@ public interface Cluster {
         return is(node, ClusterNode.State.SUSPECTED);
     }
 
-    /** Whether the node counts as dead. */
     default boolean isDead(NodeId node) {
         return is(node, ClusterNode.State.DEAD);
     }
@@ -68,20 +66,22 @@ public interface Cluster {
     /**
      * Exchanges shared target state and compares connections with all peers now. Waits until all live peers agree or
      * {@link SyncResult#PATIENCE} has passed. The same exchange runs in the background with one peer every {@code
-     * :push-pull-interval-ms}. Refused with NOT_NOW without a cluster.
+     * :push-pull-interval-ms}. Throws RefusedException (NOT_NOW) if there is no cluster.
      */
     SyncResult synchronise();
 
     /**
-     * Declares a target's state on all nodes, including this one. For health the latest declaration wins; a drain lasts
-     * until it is undone. Refused with NOT_NOW without a cluster, if this kind of state is not shared, or if this node
-     * already stores too many facts about targets that it does not have.
+     * Sets a target's health, circuit or drain state on all nodes, including this one. For health, the latest call
+     * wins. A drain lasts until it is undone. Throws RefusedException (NOT_NOW) if there is no cluster, if the cluster
+     * does not share this kind of state, or if this node already stores too many states of targets that it does not
+     * have.
      */
     void broadcast(Decision decision);
 
     /**
-     * Removes a dead or departed node from the member lists of this node and its running peers, which clears {@code
-     * peer_dead}. Refused with NOT_NOW for any other node. The default implementation refuses with UNSUPPORTED.
+     * Removes a dead or departed node from the member lists of this node and its running peers. This clears the {@code
+     * peer_dead} alert. Throws RefusedException (NOT_NOW) unless the node is dead or has left. The default
+     * implementation throws RefusedException (UNSUPPORTED).
      */
     default void forget(NodeId node) {
         throw new RefusedException(

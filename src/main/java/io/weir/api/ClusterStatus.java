@@ -15,12 +15,12 @@ import java.util.TreeSet;
  *
  * @param node this node's name; empty without a cluster
  * @param nodes all members and recent former members, sorted by name, including this node
- * @param seeds the peers that are contacted first, and retried while they are missing
+ * @param seeds the peers that this node contacts to join the cluster, and retries while they are missing
  * @param insecure whether this node runs without keys on an address that other hosts can reach
  * @param keys the number of keys in the keyring; 0 if links are not encrypted
  * @param behind the state that this node must still receive before it is ready; empty after its first synchronization
  * @param trouble why this node could not join the cluster, or, if it has no peers, which seeds do not answer
- * @param facts the state of the exchange of facts (health, circuits, drains)
+ * @param facts the progress of sharing health, circuit and drain states with peers
  * @param flows the state of connection replication; NONE if disabled
  * @param promoted the number of connections taken over from peers since the data path was loaded
  * @param refused the number of refused peer connections and frames, by reason
@@ -64,7 +64,7 @@ public record ClusterStatus(
             Map.of(),
             Set.of());
 
-    /** Creates a status in which all peers have forward secrecy. */
+    /** Creates a status in which {@code withoutForwardSecrecy} is empty. */
     public ClusterStatus(
             State state,
             Optional<NodeId> node,
@@ -88,7 +88,6 @@ public record ClusterStatus(
         withoutForwardSecrecy = Collections.unmodifiableSet(new TreeSet<>(withoutForwardSecrecy));
     }
 
-    /** Looks up a node by ID; empty if the node is unknown. */
     public Optional<ClusterNode> find(NodeId wanted) {
         return nodes.stream().filter(known -> known.node().equals(wanted)).findFirst();
     }
@@ -99,12 +98,12 @@ public record ClusterStatus(
                 nodes.stream().filter(known -> known.state().isPresent()).count());
     }
 
-    /** Whether this node has received all facts and connections of the given live peer. */
+    /** Whether this node has received all target states and connections of the given live peer. */
     public boolean isInSync(NodeId peer) {
         return !facts.undrawn().contains(peer) && flows.isInSync(peer);
     }
 
-    /** Whether this node knows all facts and connections of all peers. */
+    /** Whether this node has received all target states and connections of all peers. */
     public boolean isInSync() {
         return nodes.stream()
                 .filter(known ->

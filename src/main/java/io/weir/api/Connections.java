@@ -12,12 +12,10 @@ import java.util.Optional;
  */
 public interface Connections {
 
-    /** The total number of connections. */
     default long count() {
         return count(ConnectionFilter.ALL);
     }
 
-    /** The number of connections that match the filter. */
     default long count(ConnectionFilter filter) {
         return totals(filter).connections();
     }

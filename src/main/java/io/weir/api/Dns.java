@@ -9,17 +9,17 @@ import java.util.concurrent.CompletionStage;
 /** DNS resolution of targets' host names. If a lookup fails, the previous addresses are kept. */
 public interface Dns {
 
-    /** All host names. */
+    /** Returns the DNS status of all targets' host names. */
     List<NameStatus> list();
 
-    /** The host names of one proxy's targets. Refused with UNKNOWN_PROXY. */
+    /** Returns the DNS status of one proxy's targets. Throws RefusedException (UNKNOWN_PROXY). */
     List<NameStatus> of(String proxy);
 
     /** The status of a host name; empty if no target has the name. */
     Optional<NameStatus> find(String host);
 
     /**
-     * Resolves a name now. Refused with UNRESOLVED_NAME if no target has it.
+     * Resolves a host name now. Throws RefusedException (UNRESOLVED_NAME) if no target has this name.
      *
      * @return the result, within seconds; never completes exceptionally
      */

@@ -12,18 +12,18 @@ import java.util.concurrent.CompletionStage;
  * Drains stop new connections to a target, while existing connections continue. The target's weight stays 0 until
  * {@link #undrain}, even after the drain has ended.
  *
- * <p>An empty {@code proxy} means every proxy that has the target. Refused with UNKNOWN_PROXY or UNKNOWN_TARGET if
- * there is no such target.
+ * <p>An empty {@code proxy} means every proxy that has the target. If there is no such target, the methods throw
+ * RefusedException (UNKNOWN_PROXY or UNKNOWN_TARGET).
  */
 public interface Drains {
 
     /**
-     * Starts a drain, and returns once the data path sends no new connections to the target. Refused with NOT_NOW if
-     * the target is already drained in all selected proxies.
+     * Starts a drain, and returns once the data path sends no new connections to the target. Throws RefusedException
+     * (NOT_NOW) if the target is already drained in all selected proxies.
      *
      * @param timeout the time after which the drain ends; empty for the configured timeout
-     * @return the drains, once all are COMPLETED, TIMEOUT or CANCELLED. Fails with CLOSED if the load balancer is
-     *     closed first.
+     * @return a stage that completes when all started drains have ended. It fails with RefusedException (CLOSED) if the
+     *     load balancer is closed first.
      */
     CompletionStage<List<DrainReport>> start(Optional<String> proxy, Endpoint target, Optional<Duration> timeout);
 
@@ -32,7 +32,6 @@ public interface Drains {
         return start(Optional.of(proxy), target, Optional.empty());
     }
 
-    /** Starts a drain in one proxy. */
     default CompletionStage<List<DrainReport>> start(String proxy, Endpoint target, Duration timeout) {
         return start(Optional.of(proxy), target, Optional.of(timeout));
     }
@@ -45,10 +44,9 @@ public interface Drains {
      */
     List<DrainReport> await(Endpoint target, Duration timeout);
 
-    /** Gives the target its weight back. Refused with NOT_NOW when it is not drained. */
+    /** Restores a drained target's weight. Throws RefusedException (NOT_NOW) if the target is not drained. */
     void undrain(Optional<String> proxy, Endpoint target);
 
-    /** Gives the target its weight back in one proxy. */
     default void undrain(String proxy, Endpoint target) {
         undrain(Optional.of(proxy), target);
     }

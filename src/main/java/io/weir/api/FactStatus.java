@@ -5,9 +5,9 @@ import io.weir.policy.FactCounts;
 import java.util.Set;
 
 /**
- * The state of the exchange of facts (health, circuits, drains).
+ * The progress of sharing the targets' health, circuit and drain states with peers.
  *
- * @param undrawn the live peers whose facts this node has not received since they joined
+ * @param undrawn the live peers whose states this node has not received since they joined
  * @param counts the counters since the node started
  */
 public record FactStatus(Set<NodeId> undrawn, FactCounts counts) {

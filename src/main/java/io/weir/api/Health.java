@@ -10,22 +10,22 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
-/** The health of targets, as checked or as set by the operator. {@link Proxies#find} shows the effect on weights. */
+/** Reads and overrides the health of targets. {@link Proxies#find} shows the effect on their weights. */
 public interface Health {
 
-    /** All targets of all proxies. */
+    /** Returns the health of all targets of all proxies. */
     List<TargetHealth> list();
 
-    /** The targets of one proxy. Refused with UNKNOWN_PROXY. */
+    /** Returns the health of one proxy's targets. Throws RefusedException (UNKNOWN_PROXY). */
     List<TargetHealth> of(String proxy);
 
     /** The health of one target; empty if there is no such proxy or target. */
     Optional<TargetHealth> find(String proxy, Endpoint target);
 
-    /** Whether the target's health allows new connections. Refused with UNKNOWN_TARGET. */
+    /** Whether the target's health allows new connections. Throws RefusedException (UNKNOWN_TARGET). */
     boolean isHealthy(String proxy, Endpoint target);
 
-    /** Whether all targets of the proxy are healthy. Refused with UNKNOWN_PROXY. */
+    /** Whether all targets of the proxy are healthy. Throws RefusedException (UNKNOWN_PROXY). */
     default boolean isAllHealthy(String proxy) {
         return of(proxy).stream().allMatch(TargetHealth::isHealthy);
     }
@@ -35,21 +35,21 @@ public interface Health {
         return list().stream().filter(target -> !target.isHealthy()).toList();
     }
 
-    /** Overrides the checks until {@link #release}. Refused with UNKNOWN_PROXY or UNKNOWN_TARGET. */
+    /** Overrides the checks until {@link #release}. Throws RefusedException (UNKNOWN_PROXY or UNKNOWN_TARGET). */
     void force(String proxy, Endpoint target, boolean healthy);
 
-    /** Ends {@link #force}, so that the checks decide again. Refused with UNKNOWN_PROXY or UNKNOWN_TARGET. */
+    /** Ends the override set by {@link #force}. Throws RefusedException (UNKNOWN_PROXY or UNKNOWN_TARGET). */
     void release(String proxy, Endpoint target);
 
     /**
-     * Checks a target now. The result counts like any other, unless other nodes check the target instead of this one. Refused
-     * with UNKNOWN_TARGET if the target is not checked.
+     * Runs a target's health check now. The result counts like that of a scheduled check, unless other nodes are
+     * responsible for checking the target. Throws RefusedException (UNKNOWN_TARGET) if the target has no health check.
      *
      * @return the result, within the timeout of the check; never completes exceptionally
      */
     CompletionStage<CheckResult> checkNow(String proxy, Endpoint target);
 
-    /** Checks any address once by TCP. The result has no effect. Blocks until the answer or the timeout. */
+    /** Runs one TCP check against any address, and waits for the result. No target's health changes. */
     CheckResult tcp(Endpoint target, Duration timeout);
 
     /** Like {@link #tcp}, but sends an HTTP request. The response must be complete and have an expected status code. */
@@ -58,9 +58,8 @@ public interface Health {
     /** Like {@link #http}, over TLS. Any certificate is accepted. */
     CheckResult https(Endpoint target, String path, Duration timeout, List<Integer> expectedCodes);
 
-    /** Checks any address once, with any check settings, and blocks until it is done. The result has no effect. */
+    /** Runs one check with the given settings, and waits for the result. No target's health changes. */
     CheckResult once(Probe probe);
 
-    /** Subscribes to changes of health. */
     Subscription<HealthNotice> subscribe(int capacity);
 }

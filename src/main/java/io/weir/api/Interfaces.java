@@ -6,10 +6,13 @@ import java.util.List;
 /** The interfaces that the data path is attached to. */
 public interface Interfaces {
 
-    /** Attaches to interfaces, even if no listener names them. Refused with UNKNOWN_INTERFACE. */
+    /** Attaches the data path, even to interfaces without a listener. Throws RefusedException (UNKNOWN_INTERFACE). */
     void attach(List<String> names);
 
-    /** Detaches from interfaces until they are attached again, even if a listener names them. Refused with UNKNOWN_INTERFACE. */
+    /**
+     * Detaches the data path from interfaces until {@link #attach} is called, even if they have a listener. Throws
+     * RefusedException (UNKNOWN_INTERFACE).
+     */
     void detach(List<String> names);
 
     /** All interfaces that need the data path, each with its attach mode or the reason why it is not attached. */

@@ -7,7 +7,6 @@ import io.weir.model.NodeId;
 import io.weir.model.Subscription;
 import io.weir.policy.Decision;
 
-/** The {@link Cluster} of a node that runs alone. */
 final class NoCluster implements Cluster {
 
     @Override

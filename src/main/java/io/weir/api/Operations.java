@@ -30,12 +30,12 @@ public interface Operations extends AutoCloseable {
 
     Proxies proxies();
 
-    /** The source routes of a proxy. Each operation on them checks that the proxy exists. */
+    /** Returns the source routes of a proxy. The proxy's existence is checked by each later operation, not here. */
     Routes routes(String proxy);
 
     /**
-     * The SNI routes of a proxy. Each operation on them checks that the proxy exists. The default implementation
-     * refuses with UNSUPPORTED.
+     * Returns the SNI routes of a proxy. The proxy's existence is checked by each later operation, not here. The
+     * default implementation throws RefusedException (UNSUPPORTED).
      */
     default SniRoutes sniRoutes(String proxy) {
         throw new RefusedException(
@@ -53,7 +53,6 @@ public interface Operations extends AutoCloseable {
         return Collections.unmodifiableMap(all);
     }
 
-    /** The interfaces that the data path is attached to. */
     Interfaces interfaces();
 
     Health health();
@@ -62,7 +61,6 @@ public interface Operations extends AutoCloseable {
 
     Circuits circuits();
 
-    /** The host names of targets. */
     Dns dns();
 
     RateLimiting rateLimits();
@@ -70,10 +68,10 @@ public interface Operations extends AutoCloseable {
     /** Turns flow events and per-connection traffic counters on or off. */
     void enableStatistics(boolean enabled);
 
-    /** Does nothing, because least-connections always compares live connection counts. */
+    /** Does nothing. No rebalancing is needed, because least-connections always uses live connection counts. */
     void rebalance();
 
-    /** The present state. Does not block. */
+    /** Returns the current state of the load balancer without blocking. */
     Snapshot status();
 
     /** Stops the control plane. The data path keeps forwarding. */

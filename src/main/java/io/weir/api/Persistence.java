@@ -8,22 +8,22 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** The persistence table, which maps clients to servers for proxies with stored persistence. */
+/** The session persistence table, which remembers the server of each client. */
 public interface Persistence {
     /**
-     * One client's entry.
+     * One client's entry in the persistence table.
      *
-     * @param group the proxies' {@code :group}, or the name of a proxy without one
+     * @param group the {@code :group} of proxies that share their entries, or else the proxy's name
      * @param server the server, with the port of the client's latest connection
      * @param left the time until the entry expires; each new connection of the client renews it
      */
     record Entry(String group, Cidr client, Endpoint server, Duration left) {}
 
     /**
-     * Selects entries. An empty field matches everything.
+     * Selects entries of the persistence table. An empty field matches everything.
      *
-     * @param proxy selects the entries of this proxy's group. Refused with UNKNOWN_PROXY, or with NOT_NOW if the proxy
-     *     has no stored persistence
+     * @param proxy the proxy whose entries to select. An operation throws RefusedException if the proxy does not exist
+     *     (UNKNOWN_PROXY) or does not store its clients' servers (NOT_NOW).
      */
     record Filter(Optional<String> proxy, Optional<IpAddress> client, Optional<IpAddress> server) {
         public static final Filter ALL = new Filter(Optional.empty(), Optional.empty(), Optional.empty());

@@ -20,13 +20,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** Statistics of connections. */
 public interface Stats {
 
     /**
-     * The number of open connections, and the traffic of open and closing ones, in packets and in bytes with IP
-     * headers. Traffic is zero unless statistics are enabled.
+     * Totals over the flow table. The packet and byte counts include closing connections, and bytes include IP headers.
+     * Both are zero unless statistics are enabled.
      *
+     * @param totalConnections the number of open connections
      * @param totalPacketsForward the packets from clients to targets
      * @param totalPacketsReverse the packets from targets to clients
      */
@@ -50,7 +50,6 @@ public interface Stats {
             opened = Map.copyOf(opened);
         }
 
-        /** Reads the counters of all targets. */
         public static TargetTraffic read(Supplier<Snapshot> snapshots, DataPathCounts counts) {
             Snapshot snapshot = snapshots.get();
             Map<Integer, Traffic> traffic = counts.targets(snapshot.targets().keySet());
@@ -77,13 +76,12 @@ public interface Stats {
             return new TargetTraffic(byTarget, opened);
         }
 
-        /** The sum over all targets. */
         public Traffic sum() {
             return targets.values().stream().reduce(Traffic.NONE, Traffic::plus);
         }
     }
 
-    /** Turns flow events and per-connection traffic counters on or off. An access log also turns them on. */
+    /** Turns flow events and per-connection traffic counters on or off. They are always on with an access log. */
     void enable(boolean enabled);
 
     /** Counts the connections and their traffic, in one scan of the flow table. */
@@ -93,8 +91,8 @@ public interface Stats {
     TargetTraffic traffic();
 
     /**
-     * Open connections and traffic by proxy and target. A pair that has had no traffic is absent. The default implementation keeps
-     * older implementations of this interface compiling.
+     * Returns the open connections and the traffic of each proxy's targets, omitting targets that have had no traffic.
+     * The default implementation exists only so that older implementations of this interface still compile.
      */
     default Map<ProxyTarget, Traffic> trafficByProxy() {
         return Map.of();
@@ -118,7 +116,7 @@ public interface Stats {
     Map<Endpoint, TargetLatencies> latencies();
 
     /**
-     * Subscribes to connections that open and end. Needs statistics.
+     * Subscribes to an event for each connection that opens or closes. Statistics must be enabled.
      *
      * @param capacity size of the subscriber's queue, at least 1; events that overflow it are dropped and counted
      */

@@ -7,11 +7,11 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * The result of a synchronisation.
+ * The result of synchronizing target states and connections with the peers.
  *
- * @param agreed peers whose facts and connections are all known here
- * @param behind peers whose facts or connections are not all known here yet
- * @param gone peers that died or left meanwhile; some of their facts and connections may be unknown here
+ * @param agreed peers whose state this node has received completely
+ * @param behind peers whose state this node has not received completely yet
+ * @param gone peers that died or left during the synchronization; some of their state may be missing
  */
 public record SyncResult(Set<NodeId> agreed, Set<NodeId> behind, Set<NodeId> gone) {
 
@@ -25,7 +25,7 @@ public record SyncResult(Set<NodeId> agreed, Set<NodeId> behind, Set<NodeId> gon
     }
 
     /**
-     * Sorts the peers into the three sets.
+     * Classifies each peer as synchronized, behind, or gone.
      *
      * @param asked the peers that were alive at the start
      * @param living the peers that are alive now
@@ -39,7 +39,7 @@ public record SyncResult(Set<NodeId> agreed, Set<NodeId> behind, Set<NodeId> gon
         return new SyncResult(agreed, behind, gone);
     }
 
-    /** Whether all peers agree with this node. */
+    /** Whether this node is fully synchronized with all peers. */
     public boolean isComplete() {
         return behind.isEmpty() && gone.isEmpty();
     }

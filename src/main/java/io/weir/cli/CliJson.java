@@ -43,9 +43,7 @@ public final class CliJson {
         return MAPPER.readTree(text);
     }
 
-    /**
-     * Returns a top-level string field without parsing the rest. Empty if the field is missing or the text is not JSON.
-     */
+    /** Returns a top-level string field without parsing the rest; empty if it is missing or the JSON is invalid. */
     public static Optional<String> peek(byte[] text, String field) {
         try (JsonParser parser = MAPPER.createParser(text)) {
             parser.nextToken();
@@ -58,7 +56,7 @@ public final class CliJson {
             }
             return Optional.empty();
         } catch (IOException foreign) {
-            return Optional.empty(); // the caller reports the error when it parses the whole text
+            return Optional.empty(); // invalid JSON is reported later, when the caller parses the whole text
         }
     }
 }

@@ -27,12 +27,11 @@ public final class CommandFailure extends RuntimeException {
         this.problems = List.copyOf(problems);
     }
 
-    /** A failure with {@link ExitCode#USAGE}. */
     public static CommandFailure usage(String problem) {
         return new CommandFailure(ExitCode.USAGE, problem);
     }
 
-    /** Throws {@link #usage} if the condition holds. */
+    /** Throws a usage error if the condition is true. */
     public static void refuseIf(boolean condition, String problem) {
         if (condition) {
             throw usage(problem);

@@ -14,15 +14,14 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The commands' access to this host, so that tests can replace it. Every method throws {@link CommandFailure} if it
- * fails.
+ * Everything that commands need from the host, as an interface so that tests can replace it. Every method throws {@link
+ * CommandFailure} if it fails.
  */
 public interface CommandServices {
 
-    /** Starts loading what a node needs, while the command line and the configuration are still being parsed. */
+    /** Preloads, in the background, what a node needs to start, while the configuration is still being parsed. */
     default void expectStart() {}
 
-    /** The value of an environment variable. */
     default Optional<String> environment(String name) {
         return Optional.ofNullable(System.getenv(name));
     }
@@ -41,7 +40,7 @@ public interface CommandServices {
                         Optional.ofNullable(console.readLine("%s", question)).orElse(""));
     }
 
-    /** Like {@link #ask}, but also empty at the end of input, so that a loop that repeats a question ends. */
+    /** Like {@link #ask}, but returns empty at the end of input, so that callers do not repeat a question forever. */
     default Optional<String> askUnlessEnded(String question) {
         return Optional.ofNullable(System.console())
                 .filter(Console::isTerminal)
@@ -51,14 +50,16 @@ public interface CommandServices {
     /** Reads and validates a configuration file. */
     Configuration load(Path file);
 
-    /** Like {@link #load}, but if a client list's file is missing, invalid or empty, uses its previous content. */
+    /**
+     * Like {@link #load}, but if a file of client addresses is missing, invalid or empty, uses its last good content.
+     */
     default Configuration loadForStart(Path file) {
         return load(file);
     }
 
     /**
-     * Like {@link #load}, but returns the configuration that the node would serve, which may be a stored revision. It
-     * is slower, because it also checks that the configuration fits into the data path.
+     * Like {@link #load}, but returns the configuration that the node would run, which may be a stored revision instead
+     * of the file. This is slower, because it also checks that the configuration fits into the data path.
      */
     default Configuration check(Path file) {
         return load(file);
@@ -67,15 +68,12 @@ public interface CommandServices {
     /** The errors that {@link #check} finds in a configuration text, by line number. Line 0 means the whole text. */
     Map<Integer, String> errors(String text);
 
-    /** Whether a node with these settings would start with a revision that is stored on this host. */
+    /** Whether a node with these settings would start from a stored configuration revision instead of its file. */
     default boolean hasStoredRevision(Settings settings) {
         return false;
     }
 
-    /**
-     * The configuration that a node with this file serves: the stored revision if the node uses revisions, otherwise
-     * the file's content.
-     */
+    /** Returns the configuration that the node runs: the stored revision if revisions are enabled, else the file's. */
     default Desired served(Desired own, Path file) {
         return own;
     }
@@ -90,15 +88,15 @@ public interface CommandServices {
     Optional<NodeLocation> locateDespiteErrors(Path file);
 
     /**
-     * The problems that would stop the next start of this host's service, one line each. Empty unless the service uses
-     * this file.
+     * Returns the problems that would prevent the next start of the systemd service, one line each. Returns an empty
+     * list unless the service uses this configuration file.
      */
     List<String> stopsService(Path file, Desired desired);
 
     /** The changes in a valid file that the running node would refuse to reload, one line each. */
     List<String> refusedByReload(Path file);
 
-    /** The requirements of a configuration that this host does not meet now, one line each. */
+    /** Lists what the configuration needs but this host currently lacks, one line each. */
     List<String> missingOnHost(Desired desired);
 
     /** The problems from {@link #missingOnHost} that affect only some clients, or only a failover. */
@@ -106,20 +104,15 @@ public interface CommandServices {
         return List.of();
     }
 
-    /**
-     * Creates a configuration with one proxy.
-     *
-     * @param target as in {@code 10.0.0.1:80} or {@code [2001:db8::1]:80}
-     */
+    /** Creates a configuration with one proxy. The target has the form {@code 10.0.0.1:80} or {@code [::1]:80}. */
     Desired fromFlags(List<String> interfaces, int port, String target);
 
     /** Starts a node: attaches the data path, or takes over an existing one. Returns once packets are forwarded. */
     RunningNode start(RunRequest request);
 
-    /** Returns access to the node and the data path under a pin path, without the admin API. */
+    /** Gives direct access to the node whose BPF objects are pinned under this path, bypassing the admin API. */
     PinnedNode pinned(Path pinPath);
 
-    /** The network of this host. */
     Network network();
 
     /** Writes a configuration file, and keeps a backup copy of the old one beside it. */

@@ -14,7 +14,7 @@ public final class ControlCharacters {
     private ControlCharacters() {}
 
     public static String replaceAll(String text) {
-        for (int i = 0; i < text.length(); i++) { // avoids the slow regex, because tables can have millions of cells
+        for (int i = 0; i < text.length(); i++) { // scan before using the slow regex: tables can have millions of cells
             if (Character.isISOControl(text.charAt(i))) {
                 return CONTROL.matcher(text).replaceAll(REPLACEMENT);
             }

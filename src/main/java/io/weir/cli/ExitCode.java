@@ -1,6 +1,5 @@
 package io.weir.cli;
 
-/** The exit codes of the program. */
 public final class ExitCode {
 
     public static final int DONE = 0;

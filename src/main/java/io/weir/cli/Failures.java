@@ -12,7 +12,7 @@ public final class Failures {
 
     private Failures() {}
 
-    /** Runs code that reads a configuration. */
+    /** Runs code that reads a configuration, and converts its exceptions to a {@link CommandFailure}. */
     public static <T> T ofConfig(Supplier<T> work) {
         try {
             return work.get();
@@ -21,7 +21,7 @@ public final class Failures {
         }
     }
 
-    /** Runs code that uses the kernel, the data path or the engine. */
+    /** Runs code that uses the kernel or the data path, and converts its exceptions to a {@link CommandFailure}. */
     public static <T> T ofKernel(Supplier<T> work) {
         try {
             return work.get();
@@ -36,7 +36,7 @@ public final class Failures {
         }
     }
 
-    /** Temporary failures must not exit with {@link ExitCode#USAGE}, because systemd would then not restart Weir. */
+    /** Chooses the exit code. Temporary failures avoid {@link ExitCode#USAGE}, after which systemd does not restart. */
     public static int exitCode(RefusedException refused) {
         return switch (refused.reason()) {
             case UNRESOLVED_NAME, UNKNOWN_INTERFACE, NOT_NOW, BUSY, CLOSED -> ExitCode.FAILED;

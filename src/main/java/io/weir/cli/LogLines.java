@@ -40,12 +40,12 @@ public final class LogLines extends LayoutBase<ILoggingEvent> {
                 : String.format("%s %-5s ", TIME.format(event.getInstant()), event.getLevel()) + text;
     }
 
-    /** Formats a fatal error: with the error priority for the journal, otherwise unchanged. */
+    /** Formats a fatal error message. If stderr is the systemd journal, adds the syslog priority of errors. */
     public static String ofProblem(String problem) {
         return JOURNAL ? withPriority(Level.ERROR, problem) : problem;
     }
 
-    /** The text with a priority before each line. */
+    /** Prefixes each line of the text with its syslog priority, for the systemd journal. */
     static String withPriority(Level level, String text) {
         return priority(level) + text.replaceAll("\n(?=.)", "\n" + priority(level));
     }
@@ -59,9 +59,7 @@ public final class LogLines extends LayoutBase<ILoggingEvent> {
         };
     }
 
-    /**
-     * @param stream the value of JOURNAL_STREAM: the device and inode of the journal's socket, as in {@code 8:10482}
-     */
+    /** @param stream the value of JOURNAL_STREAM: the device and inode of the journal's socket, as in 8:10482 */
     static boolean isJournal(@Nullable String stream, Path descriptor) {
         if (stream == null) {
             return false;

@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BiPredicate;
 
-/** The node and the data path under one pin path. Every method throws {@link CommandFailure} if it fails. */
+/**
+ * Direct access to the node whose BPF objects are pinned under one bpffs directory. Every method throws {@link
+ * CommandFailure} if it fails.
+ */
 public interface PinnedNode {
 
     /** Signals the node to reload its configuration file, waits for the result, and returns the changes. */

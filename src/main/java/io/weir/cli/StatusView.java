@@ -9,7 +9,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The status of a pinned data path, with the field names of the admin API.
+ * The status as read directly from the pinned BPF maps, with the same field names as in the admin API.
  *
  * @param interfaces the interfaces that the data path is attached to
  * @param elsewhere if the data path is attached in another network namespace, a message that explains how to enter it
@@ -58,8 +58,8 @@ public record StatusView(
     }
 
     /**
-     * A target. Its counters start at zero when it is added, and again if it is added back after its last connection
-     * has ended.
+     * The counters of one target. They start at zero when the target is added. If a target is removed and added again,
+     * they restart only if all its connections had ended in between.
      *
      * @param targetId the address and port, as in {@code 10.0.0.1:8080}
      * @param opened the total number of connections
@@ -70,15 +70,14 @@ public record StatusView(
     public record VolumeView(
             long active, long packetsToTarget, long bytesToTarget, long packetsToClient, long bytesToClient) {}
 
-    /** @param verdict what happened to the packets */
     public record VerdictView(String verdict, String reason, long packets) {}
 
     /**
-     * @param listeners the proxy's addresses, which identify it because the maps hold no names
+     * @param listeners the proxy's listening addresses, which identify it because the BPF maps hold no proxy names
      * @param targets each target's share of new connections, in percent
      */
     public record SniRouteView(List<String> listeners, String sniHostname, SortedMap<String, Double> targets) {}
 
-    /** @param listeners addresses of the proxy */
+    /** @param listeners the listening addresses of the proxy that received the TLS ClientHellos */
     public record HelloView(List<String> listeners, String outcome, long connections) {}
 }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ViewReader {
 
-    /** @param key the JSON name; empty for a {@link JsonUnwrapped} record, which is read from the enclosing object */
+    /** @param key the JSON field name; empty if the component is a record annotated with {@link JsonUnwrapped} */
     private record Component(String key, Type type) {}
 
     private record RecordType(Constructor<?> constructor, List<Component> components) {}
@@ -52,7 +52,7 @@ public final class ViewReader {
         return array.valueStream().map(object -> read(object, view)).toList();
     }
 
-    /** Selects elements of an array. They stay JSON, so that {@code --json} prints unknown fields too. */
+    /** Filters a JSON array. The elements stay JSON, so that {@code --json} also prints fields that newer nodes add. */
     public static <T extends Record> JsonNode filter(JsonNode array, Class<T> view, Predicate<T> wanted) {
         return JsonNodeFactory.instance
                 .arrayNode()

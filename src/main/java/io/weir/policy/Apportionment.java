@@ -28,7 +28,7 @@ final class Apportionment {
             remainders[i] = scaled % sum;
             left -= shares[i];
         }
-        // A zero weight gets no leftover unit, because the positive remainders sort first and outnumber the units.
+        // A zero weight never gets a leftover unit: it sorts last, and there are fewer units than nonzero remainders.
         IntStream.range(0, weights.length)
                 .boxed()
                 .sorted((a, b) -> Long.compare(remainders[b], remainders[a])) // stable: ties keep their order

@@ -8,9 +8,9 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Decides which backups of a group get traffic. Targets are ranked: ordinary, backup, ordinary but replaced by a
- * backup, and replaced backup. While fewer than {@code minTargets} ordinary targets are available, the next rank that
- * has an available target is activated too.
+ * Decides which backup targets of a group get traffic. Targets have four ranks, best first: primaries, backups,
+ * primaries that have failed over, and backups that have failed over. While fewer than {@code minTargets} primaries are
+ * available, the next rank that has an available target is activated too.
  */
 public record Backups(int minTargets, UseBackups use) {
 
@@ -24,7 +24,7 @@ public record Backups(int minTargets, UseBackups use) {
             return candidate.without(Cause.FAILED_OVER);
         }
 
-        /** Ignores failures that this node has not seen itself, because a switch to a backup may be permanent. */
+        /** Whether the target is available. Only this node's own checks count, as a failover may be permanent. */
         private boolean canServe() {
             return (doubt == UnhealthyOrigin.NONE ? admitted() : admitted().without(Cause.UNHEALTHY)).isSound();
         }
@@ -34,7 +34,7 @@ public record Backups(int minTargets, UseBackups use) {
     private static final int BACKUP = 1;
     private static final int REPLACED = 2;
 
-    /** The candidates, with inactive backups excluded. */
+    /** Returns the members' candidates, with the backups that are not needed marked as excluded. */
     public List<Candidate> applied(List<Member> members) {
         if (members.stream().allMatch(member -> member.rank() == ORDINARY)) {
             return members.stream().map(Member::candidate).toList();
@@ -47,7 +47,10 @@ public record Backups(int minTargets, UseBackups use) {
                 .toList();
     }
 
-    /** Selects the members to activate. If none is available, selects the best rank that is not firmly excluded. */
+    /**
+     * Selects the targets to activate. If no target is available, selects the best rank that has a target which is only
+     * suspected of failing, as opposed to drained or disabled.
+     */
     private Predicate<Member> activated(List<Member> members) {
         long ordinary = members.stream()
                 .filter(member -> member.rank() == ORDINARY && member.canServe())

@@ -11,10 +11,10 @@ import java.util.stream.Stream;
  * One target of a group with everything that affects its share of new connections.
  *
  * @param weight the configured weight, 0 to 65535
- * @param among the number of candidates that share the weight equally: the addresses of one host name, otherwise 1
+ * @param among the number of addresses of the target's host name, which share the weight equally; otherwise 1
  * @param exclusions all exclusions that apply, most important first
  * @param halfOpenShare the fraction of its weight (0 to 1) that the target gets while its circuit is half-open
- * @param recoveryPercent 1 to 100; 100 if the target is not recovering
+ * @param recoveryPercent the percentage of the weight (1 to 100) during slow start; otherwise 100
  * @param connectionsFactor the factor that unweighted least connections applies to the weight; otherwise 1
  */
 public record Candidate(
@@ -42,13 +42,13 @@ public record Candidate(
                         .toList();
     }
 
-    /** A target with its configured weight. */
+    /** Creates a candidate that has its configured weight, without any adjustment. */
     public static Candidate of(int weight) {
         return new Candidate(
                 weight, 1, weight == 0 ? List.of(Exclusion.NO_WEIGHT) : List.of(), OptionalDouble.empty(), 100, 1);
     }
 
-    /** Returns a copy whose weight is shared among this many addresses of one host name. */
+    /** Returns a copy whose weight is split evenly among the given number of addresses of one host name. */
     public Candidate sharedAmong(int addresses) {
         return addresses == among
                 ? this
@@ -104,7 +104,7 @@ public record Candidate(
         return exclusions.stream().anyMatch(exclusion -> exclusion.cause() == cause);
     }
 
-    /** Whether the target is idle by design. Its weight is then not redistributed to the others. */
+    /** Whether the target is an idle backup or has weight 0. Such a target's weight is not given to the others. */
     boolean isSpare() {
         return has(Cause.BACKUP) || has(Cause.NO_WEIGHT);
     }

@@ -8,17 +8,16 @@ public enum Cause {
     ADMINISTRATIVELY_DOWN(true, "administratively down", "disabled"),
     /** The target's host name has no address. */
     UNRESOLVED(true, "unresolved", "unresolved"),
-    /** The target is link-local on an interface that does not exist. */
+    /** The target has a link-local address on an interface that does not exist. */
     NO_INTERFACE(true, "no interface", "unreachable"),
     CIRCUIT_OPEN(false, "circuit open", "cut off"),
     UNHEALTHY(false, "unhealthy", "unhealthy"),
     HALF_OPEN(false, "circuit half-open", "half-open"),
     RECOVERING(false, "recovering", "recovering"),
-    /** A backup has replaced the target, and the proxy does not fail back. */
+    /** A backup target took over from this target, and the proxy is configured not to fail back. */
     FAILED_OVER(true, "replaced by a backup, until 'weir undrain'", "replaced"),
-    /** The target is a backup that is not needed. */
+    /** The target is a backup, and is idle because enough primary targets are available. */
     BACKUP(true, "backup, standing by", "standing by"),
-    /** The configured weight is 0. */
     NO_WEIGHT(true, "weight 0", "weightless");
 
     private final boolean firm;
@@ -31,17 +30,17 @@ public enum Cause {
         this.adjective = adjective;
     }
 
-    /** Whether this cause excludes a target even if all targets fail. Other causes are only suspected failures. */
+    /** Whether this cause excludes a target even if no other target is left. A failed health check does not. */
     boolean isFirm() {
         return firm;
     }
 
-    /** The text for the affected target, such as "circuit open". */
+    /** The cause as shown to the operator, such as "circuit open". */
     public String text() {
         return text;
     }
 
-    /** The adjective for this cause in other targets' reasons, as in "took over from unhealthy targets". */
+    /** The cause as an adjective, for messages such as "took over from unhealthy targets". */
     String adjective() {
         return adjective;
     }

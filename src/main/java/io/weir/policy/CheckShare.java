@@ -8,15 +8,15 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Chooses which nodes check a target, if not all do: those with the highest hash of node and target (rendezvous hashing, Thaler
- * and Ravishankar 1998). All nodes with the same members compute the same result without messages. Each node gets an equal share,
- * and when a node leaves, only its targets move.
+ * Distributes health checks among the nodes by rendezvous hashing (Thaler and Ravishankar 1998). A target is checked by
+ * the nodes with the highest hash of node and target. Nodes that know the same members compute the same result without
+ * messages. Each node gets an equal share, and when a node leaves, only its targets move.
  */
 public final class CheckShare {
 
     private CheckShare() {}
 
-    /** Returns {@code count} of the nodes, or all of them if there are fewer. */
+    /** Returns the {@code count} nodes that check the target, or all nodes if there are fewer. */
     public static Set<NodeId> checkers(ProxyTarget target, Collection<NodeId> nodes, int count) {
         long print = Fnv1a.hash(target.proxy() + " " + target.endpoint());
         return nodes.stream()

@@ -17,37 +17,42 @@ import java.util.OptionalLong;
  *             CLOSED when the trial is passed
  * </pre>
  *
- * <p>Messages of peers are never refused. PeerOpened opens a CLOSED or HALF_OPEN circuit; an OPEN one becomes held if the peer's
- * is held. PeerClosed closes it. If the circuit breaker is not enabled here, a peer's errors do not open the circuit.
+ * <p>A held circuit is one that the operator opened. Events from peers are never refused. PeerOpened opens a circuit,
+ * and makes it held if the peer's circuit is held. PeerClosed closes it. If the circuit breaker is not enabled here,
+ * a peer's errors do not open the circuit.
  *
- * <p>Too many errors are at least error-threshold errors in the window, and at least error-rate-threshold of the connections.
+ * <p>The circuit opens when the errors in the sliding window reach both error-threshold and error-rate-threshold.
  * With fewer than min-requests connections in the window, only the number of errors decides. Nothing is counted while the circuit
  * is OPEN. If the circuit breaker is not enabled, only the operator opens the circuit, and a circuit that is not held closes.
  *
- * <p>The trial lets half-open-requests connections through, and then none until their results are known. It succeeds when this
- * many have succeeded and none is then reset early. It also succeeds if no client connects while the target has its full
+ * <p>A half-open circuit admits half-open-requests trial connections, and waits for the results. It closes when that
+ * many have succeeded and none is then reset early. It also closes if no client connects while the target has its full
  * weight for reset-timeout.
  */
 public sealed interface Circuit {
 
     Circuit CLOSED = new Closed(ErrorWindow.EMPTY);
 
-    /** The wait for early resets, which arrive up to 1 s after the handshake and are counted up to 1 s later. */
+    /**
+     * The time to wait for RSTs after a trial handshake: 1 s for them to arrive, plus 1 s to read the counters.
+     */
     long SETTLE_MS = 2000;
 
-    /** The minimum time that a trial waits for results: twice the default handshake timeout. */
+    /**
+     * The minimum time that a half-open circuit waits for its trial connections: twice the default handshake timeout.
+     */
     long SHORTEST_VERDICT_MS = 60_000;
 
     record Closed(ErrorWindow window) implements Circuit {}
 
     /**
-     * @param held whether the operator opened the circuit, and must therefore close it
-     * @param usual the connections in the window when the circuit opened, taken as the target's usual load
+     * @param held whether the operator opened the circuit, in which case only the operator can close it
+     * @param usual the number of recent connections when the circuit opened, taken as the target's usual load
      * @param why a human-readable reason
      */
     record Open(long since, boolean held, long usual, String why) implements Circuit {}
 
-    /** @param usual the connections in the error window when the circuit opened */
+    /** @param usual the number of recent connections when the circuit opened, taken as the target's usual load */
     record HalfOpen(Trial trial, long usual) implements Circuit {}
 
     sealed interface Event {
@@ -56,7 +61,7 @@ public sealed interface Circuit {
 
         record ForceOpen() implements Event {}
 
-        /** Closes the circuit as if the trial had been passed. */
+        /** The operator closes the circuit, with the same effect as successful trial connections. */
         record ForceClose() implements Event {}
 
         /** Returns to the initial state and clears all counts. */
@@ -187,12 +192,12 @@ public sealed interface Circuit {
         return at.isPresent() ? OptionalLong.of(at.getAsLong() + more) : at;
     }
 
-    /** The interval at which the trial share doubles. It is never shorter than the sampling interval. */
+    /** The interval at which a half-open target's weight doubles. It is at least the sampling interval of 1 s. */
     private static long stepMs(CircuitBreaker breaker) {
         return Math.max(1000, breaker.resetTimeout().toMillis() / 10);
     }
 
-    /** Applies the circuit's state to the candidate's share. */
+    /** Adjusts the target for the circuit's state: excluded if open, and with a reduced weight if half-open. */
     default Candidate applied(Candidate candidate, CircuitBreaker breaker, long now) {
         return switch (this) {
             case Closed closed -> candidate;

@@ -3,9 +3,7 @@ package io.weir.policy;
 import io.weir.model.ProxyTarget;
 import java.time.Duration;
 
-/**
- * A local decision about a target that must be sent to the peers. With a timestamp, it becomes a {@link SharedFact}.
- */
+/** A change of a target's state that this node must send to its peers, as a {@link SharedFact}. */
 public sealed interface Decision {
 
     ProxyTarget target();
@@ -16,7 +14,7 @@ public sealed interface Decision {
     /** This node no longer checks the target. */
     record Unchecked(ProxyTarget target) implements Decision {}
 
-    /** The target's circuit has opened, or opened again. */
+    /** The target's circuit breaker has opened, from the closed or the half-open state. */
     record Opened(ProxyTarget target, boolean held, String why) implements Decision {}
 
     record Closed(ProxyTarget target) implements Decision {}

@@ -17,8 +17,8 @@ import java.util.Set;
  * CANCELLED  DRAINING   CANCELLED   CANCELLED               CANCELLED                refused
  * </pre>
  *
- * Only an undrain gives the target its weight back. Connections are still counted after a timeout, so that the operator sees when
- * the target has none left.
+ * Only an Undrain event restores the target's weight. Connections are still counted after a timeout, so that the
+ * operator sees when the target has none left.
  */
 public sealed interface Drain {
 
@@ -58,32 +58,28 @@ public sealed interface Drain {
     /** All connections have ended. */
     record Completed(Course course, long at) implements Drain {}
 
-    /** The timeout has passed and connections were left. They continue. */
+    /** The timeout expired while connections were still open. Those connections continue. */
     record TimedOut(Course course, long at) implements Drain {}
 
-    /** The target gets new connections again. */
+    /** The operator undid the drain, so the target gets new connections again. */
     record Cancelled(Course course, long at) implements Drain {}
 
     sealed interface Event {
-        /**
-         * The operator starts the drain.
-         *
-         * @param uncounted peers that may have connections of their own
-         */
+        /** The operator starts the drain. The peers in {@code uncounted} have not reported their connections yet. */
         record Start(Duration timeout, long connections, Set<NodeId> uncounted) implements Event {
-            /** For a node without peers. */
             public Start(Duration timeout, long connections) {
                 this(timeout, connections, Set.of());
             }
         }
 
         /**
-         * @param connections all connections of the proxy to the target, established and half-open, on this node and on peers,
-         *     counted after its weight became 0
+         * A new count of the target's remaining connections.
+         *
+         * @param connections the proxy's established and half-open connections on all nodes, counted after the weight
+         *     became 0
          * @param uncounted peers that have not reported yet; the drain cannot complete without them
          */
         record Counted(long connections, Set<NodeId> uncounted) implements Event {
-            /** For a node without peers. */
             public Counted(long connections) {
                 this(connections, Set.of());
             }
@@ -93,9 +89,7 @@ public sealed interface Drain {
         record Undrain() implements Event {}
     }
 
-    /**
-     * Starts a target's first drain. It cannot complete before the first count, as new connections may be in flight.
-     */
+    /** Starts a drain. Even with no connections it completes only at the next count, as SYNs may be in flight. */
     static Drain start(Event.Start start, long now) {
         return new Draining(
                 new Course(now, start.timeout(), start.connections(), start.connections(), start.uncounted()));
@@ -112,7 +106,7 @@ public sealed interface Drain {
         };
     }
 
-    /** Whether the engine started this drain, without a timeout, to exclude a target that a backup has replaced. */
+    /** Whether this drain was started automatically, to keep a target idle after a failover to a backup target. */
     default boolean isFailover() {
         return withholdsWeight() && course().timeout().isZero();
     }
@@ -147,7 +141,7 @@ public sealed interface Drain {
         };
     }
 
-    /** Adds to the initial count the connections that a peer has reported late. */
+    /** Adds connections that a peer has reported late to the drain's initial connection count. */
     default Drain joined(long connections) {
         Course more = course().joined(connections);
         return switch (this) {
@@ -173,7 +167,7 @@ public sealed interface Drain {
         };
     }
 
-    /** The deadline by which the next count is needed. */
+    /** The time at which the drain times out; empty if it has ended or has no timeout. */
     default OptionalLong nextChange() {
         return this instanceof Draining && !isFailover() ? OptionalLong.of(course().deadline()) : OptionalLong.empty();
     }

@@ -4,18 +4,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 
-/**
- * The samples of a sliding time window, in about ten buckets that expire one at a time.
- *
- * @param buckets the buckets, oldest first
- */
+/** The samples of a sliding time window, in about ten buckets, oldest first, that expire one at a time. */
 public record ErrorWindow(List<Bucket> buckets) {
 
     static final ErrorWindow EMPTY = new ErrorWindow(List.of());
 
     private static final int BUCKETS = 10;
 
-    /** @param start the start of the bucket's time span */
     record Bucket(long start, Sample sample) {}
 
     public ErrorWindow {

@@ -3,7 +3,7 @@ package io.weir.policy;
 /**
  * The reason why a target gets no new connections, whatever its configured weight.
  *
- * @param cause a cause that excludes the target rather than only lowering its weight
+ * @param cause the kind of exclusion; never a cause that only lowers the weight
  * @param detail human-readable details, such as "connection refused"; may be empty
  */
 public record Exclusion(Cause cause, String detail) {
@@ -25,11 +25,7 @@ public record Exclusion(Cause cause, String detail) {
         }
     }
 
-    /**
-     * The exclusion of an unhealthy target.
-     *
-     * @param error the error of the last check; may be empty
-     */
+    /** Creates the exclusion of an unhealthy target from the error of its last check, which may be empty. */
     public static Exclusion unhealthy(String error) {
         return new Exclusion(Cause.UNHEALTHY, error);
     }

@@ -1,16 +1,16 @@
 package io.weir.policy;
 
 /**
- * Counters of the exchange of facts (health, circuits, drains) since the start.
+ * Counters of the cluster's exchange of facts. A fact is one target's health, circuit or drain state.
  *
- * @param known the facts currently known, including those about unconfigured targets
+ * @param known the facts currently known, including those about targets that are not configured here
  * @param said facts sent by this node
  * @param heard facts received from peers, new or not
  * @param changed received facts that were new
  * @param exchanges digest exchanges started by this node
  * @param agreed completed exchanges
- * @param ahead facts from a clock that is more than a minute ahead of this host's
- * @param malformed dropped invalid frames
+ * @param ahead facts with a timestamp more than a minute ahead of this host's clock
+ * @param malformed invalid frames that were dropped
  * @param otherVersion dropped frames from nodes of another version
  * @param noRoom facts about unconfigured targets that were dropped because too many were stored
  * @param gossipLost gossip dropped because it arrived too fast; the next exchange repairs the loss

@@ -3,8 +3,8 @@ package io.weir.policy;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The hash FNV-1a with 64 bits (RFC 9923, section 2). Its upper bits hardly depend on the last bytes, so {@link #mix} is needed
- * before a part of the bits is used.
+ * The 64-bit FNV-1a hash (RFC 9923, section 2). Its upper bits hardly depend on the last input bytes, so apply {@link
+ * #mix} before using only some of the bits.
  */
 public final class Fnv1a {
 
@@ -13,13 +13,11 @@ public final class Fnv1a {
 
     private Fnv1a() {}
 
-    /** The hash of a text in UTF-8. */
     static long hash(String text) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         return hash(bytes, bytes.length);
     }
 
-    /** @param length the number of bytes to hash */
     public static long hash(byte[] bytes, int length) {
         long hash = OFFSET_BASIS;
         for (int i = 0; i < length; i++) {
@@ -28,7 +26,7 @@ public final class Fnv1a {
         return hash;
     }
 
-    /** The finalizer of MurmurHash3: every bit of the result depends on every bit given. */
+    /** The finalizer of MurmurHash3, which makes every output bit depend on every input bit. */
     public static long mix(long bits) {
         long mixed = (bits ^ bits >>> 33) * 0xFF51AFD7ED558CCDL;
         mixed = (mixed ^ mixed >>> 33) * 0xC4CEB9FE1A85EC53L;

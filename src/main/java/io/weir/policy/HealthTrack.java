@@ -13,8 +13,8 @@ import java.util.OptionalLong;
  * UNHEALTHY  HEALTHY at healthy-threshold     UNHEALTHY
  * </pre>
  *
- * A success resets the count of failures, and a failure that of successes. A target that is not checked (type NONE) is always
- * HEALTHY.
+ * A success resets the failure count, and a failure resets the success count. A target without a check (type NONE) is
+ * always HEALTHY.
  *
  * @param check the check's settings, with the thresholds
  * @param successes the number of successes since the last failure
@@ -51,13 +51,13 @@ public record HealthTrack(HealthCheck check, Status status, int successes, int f
         return new HealthTrack(check, status, good, bad, since);
     }
 
-    /** Applies new check settings. The status is kept, except that a target that is no longer checked is healthy. */
+    /** Applies new check settings. The status is kept, unless checking is being switched on or off. */
     public HealthTrack under(HealthCheck other) {
         boolean checkedBoth = check.type() != HealthCheck.Type.NONE && other.type() != HealthCheck.Type.NONE;
         return checkedBoth ? new HealthTrack(other, status, successes, failures, since) : of(other);
     }
 
-    /** Whether the checks have not found the target unhealthy. */
+    /** Whether the target is healthy or has no check result yet. */
     public boolean mayServe() {
         return status != Status.UNHEALTHY;
     }

@@ -4,10 +4,10 @@ import io.weir.model.NodeId;
 import java.util.Optional;
 
 /**
- * A node's hybrid logical clock (Kulkarni et al., 2014). It follows the wall clock, but never goes back, and is never
- * behind a received timestamp. The exception is a timestamp from a peer whose clock is far ahead; it is ignored.
- * To replace such a peer's fact, a node uses {@link #after}, which returns an even later time for that fact. So a
- * wrong clock affects only the facts that it stamped.
+ * A node's hybrid logical clock (Kulkarni et al., 2014). It follows the wall clock, but never goes back, and never lags
+ * behind a received timestamp. Timestamps from a peer whose clock is far ahead do not advance it. To overwrite a target
+ * state from such a peer, a node calls {@link #after}, which returns a later time for that state alone. A wrong clock
+ * therefore affects only the states that it has stamped.
  *
  * @param time the last time that was sent or received
  */
@@ -16,7 +16,7 @@ public record HybridClock(HybridTime time) {
     /** A peer's clock counts as wrong if it is more than this far ahead of the local wall clock. */
     public static final long TOLERATED_MS = 60_000;
 
-    /** The clock of a node that has neither sent nor received a time. */
+    /** Creates a node's clock at time zero. */
     public static HybridClock of(NodeId node) {
         return new HybridClock(new HybridTime(0, 0, node));
     }
@@ -37,7 +37,7 @@ public record HybridClock(HybridTime time) {
                 : this;
     }
 
-    /** The time of a new fact that replaces a known one: later than the clock and than the known fact. */
+    /** Returns the timestamp for an update: the clock's time, or just after the known state's time if that is later. */
     public HybridTime after(Optional<HybridTime> known) {
         return known.filter(other -> other.compareTo(time) >= 0)
                 .map(other -> other.next(time.node()))

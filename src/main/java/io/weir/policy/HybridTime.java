@@ -4,11 +4,11 @@ import io.weir.model.NodeId;
 import java.util.Comparator;
 
 /**
- * The timestamp of a fact: close to the wall clock, and later than that of any fact known to the issuing node.
+ * A timestamp of a hybrid logical clock. It is close to the wall clock, and later than those that its node has seen.
  *
  * @param millis milliseconds since 1970, 0 to {@link #LATEST}
  * @param counter orders timestamps within a millisecond
- * @param node the node that created the fact
+ * @param node the node that issued the timestamp
  */
 public record HybridTime(long millis, int counter, NodeId node) implements Comparable<HybridTime> {
 

@@ -9,7 +9,7 @@ import java.util.TreeMap;
  * only for the released Java API; the node leaves this comparison to the data path.
  *
  * <p>A target's load is its connections divided by its weight, or just its connections if weights are ignored. Its
- * share is multiplied by its level. Each update moves the level, on a logarithmic scale, a quarter of the way towards
+ * share is multiplied by a factor, its level. Each update moves the level, on a log scale, a quarter of the way towards
  * (mean load / load)². This feedback loop is damped for any connection lifetime. If connections are much shorter than
  * the update interval, a quarter of the error remains after each update. If they last about four intervals, the damping
  * ratio has its minimum of 1/√3. If a target's connections last k times as long as the others', it ends up with ∛k
@@ -24,16 +24,12 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
     private static final double STEP = 0.25;
     private static final double POWER = 2;
 
-    /** Limits a level's ratio to the mean, so that an idle target is not flooded and a busy one is not starved. */
+    /** Limits each weight factor to between 1/4 and 4 times the mean, so that no target is flooded or starved. */
     private static final double FURTHEST = Math.log(4);
 
-    /** Changes below two percent are skipped, because each change needs a new table. */
+    /** Changes below two percent are skipped, because each change rebuilds the Maglev table. */
     private static final double SMALLEST_CHANGE = Math.log(1.02);
 
-    /**
-     * @param weight the configured weight
-     * @param connections the current number of connections
-     */
     public record Load(double weight, long connections) {}
 
     public LeastConnections {
@@ -41,7 +37,7 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
     }
 
     /**
-     * Computes the next levels.
+     * Computes each target's next weight factor (its level) from the current loads.
      *
      * @param loads the targets that may get connections; a new or returning target starts at level 1
      * @param weighted whether connections are compared relative to weights
@@ -52,7 +48,7 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
                 .mapToDouble(load -> weighted ? load.weight() : 1)
                 .average()
                 .orElse(1);
-        // Add about one connection to each target. That avoids log(0), and damps the effect of small counts.
+        // Count about one extra connection per target. That avoids log(0), and damps the effect of small counts.
         loads.forEach((endpoint, load) -> logarithms.put(
                 endpoint, Math.log(load.connections() / (weighted ? load.weight() : 1) + 1 / meanWeight)));
         double mean = mean(logarithms);
@@ -69,11 +65,7 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
         return hasChanged ? new LeastConnections(next) : this;
     }
 
-    /**
-     * The factor for a target's configured weight, relative to the others in its group.
-     *
-     * @param weight the configured weight
-     */
+    /** Returns the factor by which to multiply the target's configured {@code weight}. */
     public double factor(Endpoint target, double weight, boolean weighted) {
         return weighted ? level(target) : level(target) / weight;
     }

@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
  */
 public final class Maglev {
 
-    /** The maximum number of rounds. More rounds are fairer between large and small targets, but slower. */
+    /** The maximum number of rounds for filling the table. More rounds are fairer to small targets, but slower. */
     private static final int MAX_ROUNDS = 1024;
 
     private Maglev() {}
@@ -34,14 +34,14 @@ public final class Maglev {
         return slots(names(targets), weights, size);
     }
 
-    /** Hash keys made of address and port. A different port gives a different table. */
+    /** Returns each target's address and port as its hash key. Changing a port therefore changes the table. */
     public static String[] names(List<Endpoint> targets) {
         return targets.stream().map(Endpoint::toString).toArray(String[]::new);
     }
 
     /**
-     * Hash keys made of the address alone, so that groups with the same hosts and weights get the same table whatever
-     * their ports. Several targets on one host are numbered in port order.
+     * Returns each target's address, without the port, as its hash key. Groups with the same hosts and weights then get
+     * the same table. If a host has several targets, they get a numeric suffix in port order.
      */
     public static String[] hosts(List<Endpoint> targets) {
         String[] names = new String[targets.size()];
@@ -84,7 +84,9 @@ public final class Maglev {
         private final int[] skip;
         private final int[] slots;
 
-        /** A bitmap of the filled slots. It fits in the L1 cache, which matters because the last rounds probe many. */
+        /**
+         * A bitmap of the filled slots. It fits in the L1 cache, which speeds up the search for the last free slots.
+         */
         private final long[] taken;
 
         Filling(int size, int targets) {
@@ -103,8 +105,8 @@ public final class Maglev {
 
         int[] take(int[] quotas, int[] order) {
             int rounds = Math.min(MAX_ROUNDS, Arrays.stream(quotas).max().orElseThrow());
-            // After each round, a target has floor(quota * rounds done / rounds) slots. The remainder is carried over,
-            // because a division for each target and round would dominate the run time.
+            // After each round, a target has floor(quota * rounds done / rounds) slots. This is computed by carrying
+            // the remainder from round to round, because one division per target and round would dominate the run time.
             int[] carried = new int[quotas.length];
             for (int round = 0; round < rounds; round++) {
                 for (int place = 0; place < quotas.length; place++) {

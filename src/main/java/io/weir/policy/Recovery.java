@@ -14,14 +14,16 @@ public final class Recovery {
     private Recovery() {}
 
     /**
-     * @param since when the target returned
-     * @param step the time at each percentage below 100; zero for the full weight at once
+     * Returns the percentage of its weight that a recovering target gets now.
+     *
+     * @param since when the target became available again
+     * @param step the duration of each 25 % step; zero for the full weight at once
      */
     public static int percent(long since, Duration step, long now) {
         return 100 * stage(since, step, now) / STEPS;
     }
 
-    /** When the percentage rises next; empty when it is 100. */
+    /** The time of the next increase of the target's weight; empty if the weight is already at 100 %. */
     public static OptionalLong nextChange(long since, Duration step, long now) {
         int stage = stage(since, step, now);
         return stage == STEPS ? OptionalLong.empty() : OptionalLong.of(since + stage * step.toMillis());

@@ -13,7 +13,9 @@ import java.util.stream.Stream;
 
 /** The table for round robin: each target appears in proportion to its weight, evenly spread. */
 public final class RoundRobinTable {
-    /** The minimum slots per target. The member list ({@code bpf/select/members.h}) has one entry per 16 slots. */
+    /**
+     * The minimum slots per target. The list of targets in {@code bpf/select/members.h} gets one entry per 16 slots.
+     */
     private static final int SLOTS_FOR_MEMBER = 32;
 
     private static final int MEMBERS_FOR_COUNTS = 4;
@@ -21,8 +23,8 @@ public final class RoundRobinTable {
     private RoundRobinTable() {}
 
     /**
-     * The possible table sizes, best first. The best is a multiple of the round-robin cycle, so that no target is
-     * skipped or repeated where the table wraps.
+     * Returns the possible table sizes, best first. The best size is a multiple of the length of one round-robin cycle,
+     * so that no target is skipped or repeated where the table wraps around.
      *
      * @param usual the sizes that {@link TableSize} allows for the group
      */
@@ -37,8 +39,8 @@ public final class RoundRobinTable {
     }
 
     /**
-     * Fills the table by sorting all slots. Slot i of the k-th of n equal targets has the key (i + (k + ½) / n) /
-     * weight.
+     * Fills the table so that each target's slots are evenly spaced. Slots are sorted by the key (i + phase) / weight,
+     * where i numbers a target's slots. The k-th of n targets with equal weight has the phase (k + ½) / n.
      *
      * @return for each slot, the position of its target in {@code weights}
      */

@@ -1,8 +1,8 @@
 package io.weir.policy;
 
 /**
- * The connections to one target since the previous sample. Results lag behind starts, because an unresponsive target is
- * detected only at the handshake timeout.
+ * Counts of the connections to one target since the previous sample. A connection may start in one sample and conclude
+ * in a later one, because an unresponsive target is detected only at the handshake timeout.
  *
  * @param started new TCP connections
  * @param concluded connections with a known result, good or bad, plus failed health checks

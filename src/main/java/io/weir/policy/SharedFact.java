@@ -6,8 +6,9 @@ import java.util.Comparator;
 import java.util.Optional;
 
 /**
- * A fact about a target that nodes share. Two facts of the same kind about the same target are {@link #merge merged} into one.
- * The result does not depend on the order, the grouping or repetitions, so nodes that have received the same facts agree.
+ * A target's health, circuit or drain state, as nodes share it. Two facts of the same kind about the same target are
+ * {@link #merge merged} into one. Merging is commutative, associative and idempotent, so nodes with the same input
+ * agree.
  */
 public sealed interface SharedFact {
 
@@ -20,7 +21,7 @@ public sealed interface SharedFact {
 
     Kind kind();
 
-    /** The time of the fact's latest change. */
+    /** The time at which this state last changed. */
     HybridTime at();
 
     /** The node that made the latest change. */
@@ -31,9 +32,9 @@ public sealed interface SharedFact {
     /**
      * The result of a node's health checks. The latest result wins.
      *
-     * @param upheld false if the result was withdrawn, because the node that reported the target as unhealthy no longer
-     *     checks it. Any node with a different result then reports its own.
-     * @param byHand whether an operator set the result. Only a check that sees the target's status change overrides it.
+     * @param upheld false if a node withdrew its "unhealthy" result because it stopped checking the target. Any node
+     *     that has a different result then reports that result.
+     * @param byHand whether an operator set the result. A check overrides it only when the checked status changes.
      */
     record Health(boolean healthy, String error, boolean upheld, boolean byHand, HybridTime at) implements SharedFact {
 
@@ -43,12 +44,11 @@ public sealed interface SharedFact {
                 .thenComparing(Health::upheld)
                 .thenComparing(Health::byHand);
 
-        /** The result of a check. */
         public Health(boolean healthy, String error, HybridTime at) {
             this(healthy, error, true, at);
         }
 
-        /** A result that was not set by an operator. */
+        /** Creates a result that comes from a health check rather than from an operator. */
         public Health(boolean healthy, String error, boolean upheld, HybridTime at) {
             this(healthy, error, upheld, false, at);
         }
@@ -64,11 +64,11 @@ public sealed interface SharedFact {
     }
 
     /**
-     * The shared state of a circuit. Within an epoch, open wins over closed. Closing starts a new epoch, so a node can
-     * close only a circuit whose current epoch it knows.
+     * The shared state of a circuit breaker. The higher epoch wins, and within an epoch open wins over closed. Closing
+     * the circuit starts a new epoch, so a node can close a circuit only if it has seen the latest opening.
      *
      * @param epoch the epoch, starting at 1
-     * @param held whether the operator opened the circuit, and must therefore close it
+     * @param held whether the operator opened the circuit, in which case only the operator can close it
      * @param why the reason why the circuit is open
      */
     record Circuit(long epoch, boolean open, boolean held, String why, HybridTime at) implements SharedFact {
@@ -93,12 +93,12 @@ public sealed interface SharedFact {
     }
 
     /**
-     * A drain, and possibly its end. An undrain ends the drains that its node knew of, but not a concurrent later drain
-     * on another node.
+     * The shared state of a drain. Undoing a drain cancels only the drains that the undoing node has seen, so a later
+     * drain that another node started concurrently stays in force.
      *
-     * @param began the start of the latest known drain, stamped by the node that started it
+     * @param began the start time of the latest known drain, by the clock of the node that started it
      * @param timeout the timeout of that drain
-     * @param undone the start of the latest drain that an undrain has ended
+     * @param undone the start time of the latest drain that was undone
      */
     record Drain(HybridTime began, Duration timeout, Optional<HybridTime> undone) implements SharedFact {
 
@@ -145,11 +145,7 @@ public sealed interface SharedFact {
         }
     }
 
-    /**
-     * Merges two facts about the same target.
-     *
-     * @throws IllegalArgumentException if they are of different kinds
-     */
+    /** Merges two facts about the same target. Throws {@link IllegalArgumentException} if their kinds differ. */
     static SharedFact merge(SharedFact one, SharedFact other) {
         return switch (one) {
             case Health health when other instanceof Health that -> later(health, that, Health.ORDER);

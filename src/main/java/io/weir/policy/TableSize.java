@@ -4,9 +4,9 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The number of slots of a Maglev table. Sizes are primes, as the permutations require, and about double with each
- * step. So a growing group rarely changes size, which would remap nearly all new connections. The largest is 655,373,
- * the paper's large table.
+ * Chooses the number of slots of a Maglev table. The sizes are primes, as the algorithm requires. Each is about twice
+ * the previous one, so that a growing group rarely changes size, because a new size remaps nearly all new connections.
+ * The largest size is 655,373, as in the Maglev paper.
  */
 public final class TableSize {
 
@@ -26,12 +26,14 @@ public final class TableSize {
     private TableSize() {}
 
     /**
-     * The possible sizes of a table, best first; later ones are used only if slots run out. One target needs one slot.
-     * Otherwise, the best size is the smallest prime that is at least 4,099, at least 100 for each target, and gives at least 100
-     * slots to the smallest weight, up to the largest prime (655,373; 262,147 for more than 64 targets). Then follow all smaller
-     * primes with at least one slot for each target.
+     * Returns the possible table sizes, best first. The smaller sizes are fallbacks for when the BPF map is nearly
+     * full.
      *
-     * @param weights the configured weights of all targets, also of excluded ones: an exclusion must not change the size
+     * <p>A single target needs one slot. Otherwise the best size is the smallest listed prime that has at least 4,099
+     * slots, 100 slots per target, and 100 slots for the smallest weight. It is capped at 655,373, or at 262,147 for
+     * more than 64 targets. The fallbacks are all smaller primes with at least one slot per target.
+     *
+     * @param weights the configured weights, including those of excluded targets, so that an exclusion keeps the size
      */
     public static List<Integer> choices(int[] weights) {
         if (weights.length == 1) {

@@ -9,7 +9,7 @@ package io.weir.policy;
 public record Transition<S>(Outcome outcome, S state, String why) {
 
     public enum Outcome {
-        /** The state is the same, but its counters may differ. */
+        /** The state has not changed, although counters within it may have. */
         STAYED,
         CHANGED,
         /** The event is not possible in this state, and had no effect. */

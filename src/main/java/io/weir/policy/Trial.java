@@ -3,13 +3,13 @@ package io.weir.policy;
 import java.util.OptionalLong;
 
 /**
- * The few connections with which a half-open circuit tests its target.
+ * The trial connections with which a half-open circuit breaker tests its target.
  *
  * @param since when the circuit became half-open
  * @param firstShare the initial fraction of the target's weight, above 0 and up to 1
- * @param seen the trial's connections so far
- * @param filledAt when the allowed number of connections had started; empty before that
- * @param passedAt when the required number of connections had succeeded; empty before that
+ * @param seen the counts of the trial connections so far
+ * @param filledAt when the last allowed trial connection started; empty before that
+ * @param passedAt when enough trial connections had succeeded; empty before that
  */
 public record Trial(long since, double firstShare, Sample seen, OptionalLong filledAt, OptionalLong passedAt) {
 
@@ -19,8 +19,8 @@ public record Trial(long since, double firstShare, Sample seen, OptionalLong fil
     private static final double LARGEST_FIRST_SHARE = 0.25;
 
     /**
-     * @param usual the target's connections in the circuit breaker's window before its circuit opened
-     * @param wanted the number of connections to let through
+     * @param usual the number of the target's recent connections when its circuit opened
+     * @param wanted the number of trial connections to let through
      */
     static Trial start(long usual, int wanted, long now) {
         double share = (double) wanted / Math.max(1, usual);
@@ -44,14 +44,14 @@ public record Trial(long since, double firstShare, Sample seen, OptionalLong fil
     }
 
     /**
-     * The current fraction of the target's weight. It doubles at each step, so that a target with few clients is tested
-     * eventually. It is 0 once enough connections have started.
+     * Returns the fraction of its weight that the half-open target gets now. The fraction doubles at each step, so that
+     * a target with few clients is tested eventually. It is 0 once enough trial connections have started.
      */
     double share(long stepMs, long now) {
         return filledAt.isPresent() ? 0 : Math.min(1, firstShare * (1L << doublings(stepMs, now)));
     }
 
-    /** The time at which the share reaches 1. */
+    /** The time at which the target reaches its full weight, given that the weight doubles at each step. */
     long fullAt(long stepMs) {
         int needed = 0;
         while (firstShare * (1L << needed) < 1) {

@@ -9,7 +9,7 @@ import java.util.stream.IntStream;
  * its group has no healthy target left.
  */
 public enum UnhealthyOrigin {
-    /** The target is healthy, or has failed this node's own checks. */
+    /** There is no doubt: the target is either healthy, or has failed this node's own checks. */
     NONE,
     /** The target passed this node's last check, but a peer reports a failure, which may be the peer's own fault. */
     REPORTED,
@@ -17,10 +17,10 @@ public enum UnhealthyOrigin {
     UNCHECKED;
 
     /**
-     * If a group has no healthy target, readmits the REPORTED targets, or else the UNCHECKED ones. A proxy that
-     * rejects clients never uses an unchecked target, which may be a database replica.
+     * If a group has no healthy target, makes the REPORTED targets usable again, or failing that the UNCHECKED targets.
+     * With {@link WhenNoTarget#REJECT}, an unchecked target is never used, because it may be a database replica.
      *
-     * @param doubts the origin for each candidate, in the same order
+     * @param doubts why each candidate counts as unhealthy, in the same order
      */
     public static List<Candidate> readmitted(
             List<Candidate> candidates, List<UnhealthyOrigin> doubts, WhenNoTarget whenNoTarget) {

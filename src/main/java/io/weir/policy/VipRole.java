@@ -4,7 +4,7 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Whether this node has the VIPs of one VRRP instance, by keepalived's reports.
+ * This node's role in one VRRP instance, as reported by keepalived.
  *
  * <pre>
  * from \ report MASTER    BACKUP    FAULT    STOP
@@ -15,7 +15,7 @@ import java.util.Optional;
  * Stopped       Master    Backup    Fault    stays
  * </pre>
  *
- * No event is refused, because keepalived decides, and earlier reports may have been lost.
+ * Every transition is allowed, because keepalived decides the role, and some of its reports may have been lost.
  */
 public sealed interface VipRole {
 

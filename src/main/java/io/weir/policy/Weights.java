@@ -14,7 +14,9 @@ import java.util.stream.Collectors;
 /** Computes the share of new connections for each target of a group, with the reason. */
 public final class Weights {
 
-    /** The scale of exact shares: precise enough for the largest table, while their sum still fits in an int. */
+    /**
+     * The sum to which fractional weights are scaled. It is precise enough for the largest table, and fits in an int.
+     */
     private static final double FINEST = 1 << 30;
 
     private Weights() {}
@@ -31,11 +33,7 @@ public final class Weights {
             }
         }
 
-        /**
-         * The target took over part of the weight of excluded targets.
-         *
-         * @param from the causes of their exclusion; not empty
-         */
+        /** The target took over some weight from excluded targets. {@code from} lists why those are excluded. */
         record Redistributed(Set<Cause> from) implements Reason {
             public Redistributed {
                 from = Set.copyOf(from);
@@ -55,12 +53,13 @@ public final class Weights {
         }
 
         /**
-         * @param isLast whether the whole group is excluded, so that no other target takes over
-         * @param whenNoTarget what then happens to new connections
+         * The target gets no new connections.
+         *
+         * @param isLast whether all targets of the group are excluded, so that no other target takes over
+         * @param whenNoTarget what happens to new connections if all targets are excluded
          */
         record Excluded(Exclusion exclusion, boolean isLast, WhenNoTarget whenNoTarget) implements Reason {
 
-            /** For a group that silently drops connections when it has no target. */
             public Excluded(Exclusion exclusion, boolean isLast) {
                 this(exclusion, isLast, WhenNoTarget.DROP);
             }
@@ -73,10 +72,9 @@ public final class Weights {
         }
 
         /**
-         * No target is known to be healthy, so all targets that are only suspected of failing keep their configured
-         * weights.
+         * No target is known to be healthy, so the failing targets keep their configured weights as a last resort.
          *
-         * @param own the cause for this target
+         * @param own the reason why this target would otherwise be excluded
          */
         record AllFailed(Cause own) implements Reason {
             @Override
@@ -111,20 +109,23 @@ public final class Weights {
     }
 
     /**
-     * @param weight the share of new connections in the units of the configuration, rounded; 0 for none or nearly none
-     * @param parts the exact share relative to the other targets of the group, for the Maglev table; 0 for none
+     * A target's effective weight.
+     *
+     * @param weight the weight for display, rounded and on the scale of the configured weights; 0 for none or nearly
+     *     none
+     * @param parts the precise relative weight, which is used to fill the Maglev table; 0 for none
      */
     public record Effective(int weight, int parts, Reason reason) {}
 
     /**
-     * The only place that computes effective weights. Excluded targets get 0. The others share the sum of all
-     * configured weights in proportion to configured weight × recovery × half-open share × least-connections factor.
+     * Computes the effective weights; no other code does. Excluded targets get 0. The others share the sum of all
+     * configured weights in proportion to configured weight × slow start × half-open share × least-connections factor.
      * The result is rounded once by the largest remainder, and on a tie the earlier target wins. For example, {@code
      * [50 30 20]} without the middle target becomes {@code [71 0 29]}.
      *
      * <p>If all targets are excluded or half-open, those that are only unhealthy or have a tripped circuit share the sum by
-     * their configured weights. A target that may fail is better than none, and a target on trial must not get
-     * everything. If all are firmly excluded (drained, administratively down, unresolved, without an interface), all get
+     * their configured weights. A target that may fail is better than none, and a half-open target must not get
+     * everything. If all are drained, administratively down, unresolved or without an interface, all get
      * 0.
      *
      * @return the weights in the order of the candidates
@@ -134,8 +135,8 @@ public final class Weights {
     }
 
     /**
-     * With {@link WhenNoTarget#REJECT}, excluded targets get 0 even if all are excluded, so that clients can try
-     * elsewhere.
+     * Computes effective weights. With {@link WhenNoTarget#REJECT}, excluded targets get 0 even if no other target is
+     * left, so that clients are rejected and can try elsewhere.
      */
     public static List<Effective> effective(List<Candidate> candidates, WhenNoTarget whenNoTarget) {
         boolean isFinal = whenNoTarget == WhenNoTarget.REJECT;
@@ -161,7 +162,10 @@ public final class Weights {
         return List.copyOf(result);
     }
 
-    /** Small weights are rounded independently, so that 1 1 1 without the middle target becomes 2 0 2 and not 2 0 1. */
+    /**
+     * Scales the parts to the sum {@code whole}. If the sum is small, each weight is rounded separately, so that equal
+     * targets stay equal: 1 1 1 without the middle target becomes 2 0 2, not 2 0 1.
+     */
     private static int[] shares(int[] parts, int whole) {
         if (whole >= 100 || parts.length > Group.MAX_PERCENT_TARGETS) {
             return Apportionment.of(parts, whole);
@@ -181,14 +185,14 @@ public final class Weights {
                 : 0;
     }
 
-    /** Whether a target gets nothing even if no other one is sound. */
+    /** Whether the target must get no connections even if no healthy target is left. */
     private static boolean isOut(Candidate candidate, boolean isFinal) {
         return isFinal ? !candidate.exclusions().isEmpty() : candidate.isFirmlyOut();
     }
 
     /**
-     * Keeps integer weights unchanged, so that an undisturbed group has its configured weights. Other weights are
-     * scaled up.
+     * Converts the targets' shares to integers. If all shares are integers already, they are kept, so that a healthy
+     * group has exactly its configured weights. Otherwise they are scaled up before rounding, to preserve precision.
      */
     private static int[] parts(List<Candidate> candidates, ToDoubleFunction<Candidate> share) {
         double[] exact = candidates.stream().mapToDouble(share).toArray();
@@ -212,7 +216,9 @@ public final class Weights {
         };
     }
 
-    /** The reason for a target that has no problem itself, but is affected by those of others. */
+    /**
+     * Returns the reason to show for the weight of a healthy target, which depends on the state of the other targets.
+     */
     private static Reason undisturbed(List<Candidate> candidates) {
         if (candidates.stream().anyMatch(candidate -> candidate.connectionsFactor() != 1)) {
             return new Reason.FewestConnections();

@@ -1,6 +1,6 @@
 /**
- * Decisions as pure functions: effective weights and their reasons; health, circuits, drains and recovery of targets; merging the
- * facts of several nodes; least connections; Maglev tables and their sizes. Uses the model, and has no clock, no access to the
- * kernel and no state. Time is an argument, in milliseconds of the caller's clock.
+ * Load-balancing decisions as pure functions: effective weights, health, circuit breakers, drains, slow start, least
+ * connections, Maglev tables, and the merging of target states from several nodes. This package depends only on the
+ * model. It has no clock, no kernel access and no mutable state. Time is an argument, in milliseconds.
  */
 package io.weir.policy;

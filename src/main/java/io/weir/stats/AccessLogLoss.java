@@ -3,9 +3,9 @@ package io.weir.stats;
 import java.util.Optional;
 
 /**
- * The lines that the access log has lost.
+ * Reports the lines that could not be written to the access log.
  *
- * @param lines the lines lost since the process started, including under earlier log settings
+ * @param lines the number of lines lost since the process started, even if the log settings have changed since
  * @param reason why lines are being lost now, with the file's path and what to do. Present while the file cannot be
  *     written, and for a minute after the buffer overflowed.
  */

@@ -38,7 +38,7 @@ final class AccessLogWriter implements AutoCloseable {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
-    /** How long a loss stays reported, so that a scrape between two bursts of losses still sees it. */
+    /** How long lost lines stay reported as a problem, so that a metrics scrape between two bursts still sees it. */
     private static final Duration LOSS_REPORTED = Duration.ofMinutes(1);
 
     private final Subscription<Sourced<Closed>> subscription;
@@ -58,14 +58,9 @@ final class AccessLogWriter implements AutoCloseable {
     private long lostBefore;
     private long lastLossNanos;
 
-    /**
-     * @param written lines written
-     * @param lost lines lost
-     * @param failures failed write attempts
-     */
+    /** @param failures the number of failed write attempts */
     public record Counts(long written, long lost, long failures) {}
 
-    /** Starts the writer, which runs until it is closed. */
     public static AccessLogWriter start(FlowStream stream, FailureLog failureLog, AccessLog settings) {
         if (settings.bufferSize() > MAX_WAITING) {
             LOG.warn(
@@ -86,7 +81,7 @@ final class AccessLogWriter implements AutoCloseable {
         return writer;
     }
 
-    /** @param pollInterval the longest wait for events before the file is checked again */
+    /** @param pollInterval the longest time to wait for events before checking whether the log file was rotated */
     AccessLogWriter(
             Subscription<Sourced<Closed>> subscription,
             RotatingFile file,
@@ -107,7 +102,6 @@ final class AccessLogWriter implements AutoCloseable {
         return new Counts(written, subscription.lost() + failedOnes.lost() + abandoned, failures);
     }
 
-    /** @param nowNanos the current time of the monotonic clock */
     AccessLogLoss loss(long nowNanos) {
         Optional<String> overflow = lostRecently(nowNanos)
                 ? Optional.of("connections end faster than their lines are written: use a faster disk, or raise"
@@ -117,8 +111,8 @@ final class AccessLogWriter implements AutoCloseable {
     }
 
     /**
-     * Whether lines were lost recently. Status readers also record new losses here, because a hanging disk can block
-     * the writer.
+     * Whether lines were lost recently. New losses are detected here, on the caller's thread, because the writer's
+     * thread may be blocked on a hanging disk.
      */
     private synchronized boolean lostRecently(long nowNanos) {
         long lost = subscription.lost();
@@ -129,7 +123,7 @@ final class AccessLogWriter implements AutoCloseable {
         return lost > 0 && nowNanos - lastLossNanos < LOSS_REPORTED.toNanos();
     }
 
-    /** Stops reporting the losses that a file error caused, once the file has recovered. */
+    /** Clears the report of lost lines, once the log file can be written again. */
     private synchronized void forgetLosses() {
         lostBefore = subscription.lost();
         lastLossNanos = System.nanoTime() - LOSS_REPORTED.toNanos();
@@ -152,7 +146,7 @@ final class AccessLogWriter implements AutoCloseable {
         }
     }
 
-    /** Opens the file at the start, so that an error is reported before the first line is due. */
+    /** Opens the log file when the writer starts, so that an error is reported even before there is a line to write. */
     private void open() {
         try {
             file.open();

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Data from the flow table: pages of connections, and totals. */
+/** The result types of flow table queries. */
 public final class Connections {
 
     private Connections() {}
@@ -16,7 +16,7 @@ public final class Connections {
     /** A connection. Proxy and target are empty if they no longer exist. */
     public record Entry(Flow flow, Optional<String> proxy, Optional<Endpoint> target) {}
 
-    /** @param next start of the next page; empty on the last one */
+    /** @param next the position at which the next page starts; empty on the last page */
     public record Page(List<Entry> connections, Optional<Cursor> next) {
         public Page {
             connections = AnnotatedList.copyOf(connections);
@@ -36,8 +36,8 @@ public final class Connections {
     }
 
     /**
-     * @param byState number of connections in each state; states without any are left out
-     * @param traffic of all these connections; zeros unless totals are kept
+     * @param byState the number of connections in each state, omitting states without connections
+     * @param traffic the summed traffic of the connections; zero unless statistics are enabled
      */
     public record Totals(long connections, Map<Flow.State, Long> byState, Flow.Totals traffic) {
         public Totals {

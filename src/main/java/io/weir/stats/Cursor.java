@@ -6,8 +6,8 @@ import io.weir.model.Protocol;
 import java.util.Locale;
 
 /**
- * A position in the list of connections, which is sorted by client, VIP and protocol. Connections that start or end
- * before the position do not shift it.
+ * A pagination cursor for the list of connections, which is sorted by client, VIP and protocol. Unlike an offset, it
+ * stays valid when connections are added or removed.
  */
 public record Cursor(Flow.Peer client, Flow.Peer vip, Protocol protocol) implements Comparable<Cursor> {
 
@@ -15,11 +15,7 @@ public record Cursor(Flow.Peer client, Flow.Peer vip, Protocol protocol) impleme
         return new Cursor(flow.client(), flow.vip(), flow.protocol());
     }
 
-    /**
-     * Parses the text of {@link #toString}.
-     *
-     * @throws IllegalArgumentException if it is not valid
-     */
+    /** Parses the output of {@link #toString}. Throws {@link IllegalArgumentException} if the text is invalid. */
     public static Cursor parse(String text) {
         String[] parts = text.split(",", -1);
         try {

@@ -4,7 +4,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Reads the counters of the data path. */
 public interface DataPathCounts {
 
     /**
@@ -33,12 +32,7 @@ public interface DataPathCounts {
     /** A proxy's ID and the index of one of its targets. */
     record Place(int proxy, int target) {}
 
-    /**
-     * Connections of a proxy to a target.
-     *
-     * @param opened connections opened since this pair was first used
-     * @param active open connections
-     */
+    /** The connections of a proxy to one target: {@code opened} in total, and {@code active} now. */
     record Connections(long opened, long active) {}
 
     /** @param packets the number of packets with this verdict and reason since the data path was loaded */
@@ -46,18 +40,15 @@ public interface DataPathCounts {
 
     record Table(long entries, long capacity) {}
 
-    /**
-     * @param indices the targets' indices
-     * @return the traffic by index
-     */
+    /** Returns the traffic of the targets with the given indices, keyed by index. */
     Map<Integer, Traffic> targets(Set<Integer> indices);
 
-    /** The traffic of the given targets, split by proxy. Pairs that never had traffic are absent. */
+    /** The traffic of the given targets per proxy. A proxy that never sent traffic to a target has no entry for it. */
     default Map<Place, Traffic> trafficByProxy(Set<Integer> indices) {
         return Map.of();
     }
 
-    /** The connections of each proxy to each target. Pairs that never had a connection are absent. */
+    /** The connection counts by proxy and target. Targets that never had a connection are omitted. */
     Map<Place, Connections> connections();
 
     /** The packet count for each reason, including zeros. */
@@ -87,7 +78,7 @@ public interface DataPathCounts {
         return List.of();
     }
 
-    /** The number of failed connections that were counted but not listed or logged. */
+    /** The number of failed connections that were counted, but were too many per second to be listed or logged. */
     default long failuresOmitted() {
         return 0;
     }

@@ -5,11 +5,7 @@ import java.util.function.Consumer;
 /** Reads the events of the data path, each once. Not thread-safe. */
 public interface EventSource extends AutoCloseable {
 
-    /**
-     * Passes the waiting events to the consumer. Does not wait for more.
-     *
-     * @return the number of events, at most {@code limit}
-     */
+    /** Passes up to {@code limit} waiting events to the consumer, and returns their number. Does not block. */
     int read(Consumer<RawEvent> consumer, int limit);
 
     /** The number of events that were lost because the buffer was full. Never decreases. */

@@ -12,7 +12,7 @@ import java.util.Optional;
  * @param proxy the proxy's name; empty if the proxy was removed
  * @param target the target; empty if none was chosen
  * @param reason the data path's more specific reason, if any; {@code retried} if another target was tried
- * @param isPending whether the handshake is still waiting, and is therefore not counted yet
+ * @param isPending whether the handshake has not timed out yet, so that no failure counter includes it
  */
 public record FailedConnection(
         Instant time,
@@ -25,9 +25,7 @@ public record FailedConnection(
         Optional<String> reason,
         boolean isPending) {
 
-    /**
-     * Whether the filter selects this connection. Failed connections have no state, so a state filter never matches.
-     */
+    /** Whether the filter selects this connection. A filter on the connection state never matches a failure. */
     public boolean matches(ConnectionFilter filter) {
         return filter.state().isEmpty()
                 && filter.protocol().map(protocol::equals).orElse(true)

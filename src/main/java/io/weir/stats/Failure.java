@@ -3,7 +3,7 @@ package io.weir.stats;
 
 import java.util.Locale;
 
-/** Why a connection could not be established, in the order of {@code enum failure_kind}. */
+/** Why a connection could not be established. The order matches {@code enum failure_kind} in the BPF code. */
 public enum Failure {
     REFUSED("the target refused it: nothing listens on its port, or its firewall rejects"),
     UNANSWERED("no answer came: the target is down, or its firewall drops the connection"),
@@ -20,7 +20,7 @@ public enum Failure {
         this.meaning = meaning;
     }
 
-    /** The name in metrics, status and the access log. */
+    /** The failure's name, as shown in metrics, the status and the access log. */
     public String text() {
         return name().toLowerCase(Locale.ROOT);
     }

@@ -24,7 +24,7 @@ public final class FailureLog implements AutoCloseable {
 
     record Failed(FailedConnection connection) implements Entry {}
 
-    /** Stands for failed connections that were counted but not logged individually. */
+    /** A summary entry for failed connections that were too many to log individually. */
     record Omitted(Instant time, long connections) implements Entry {}
 
     private final FailureSource source;
@@ -64,7 +64,7 @@ public final class FailureLog implements AutoCloseable {
         omitted = now;
     }
 
-    /** The number of failed connections that were counted but not listed since this log was created. */
+    /** The number of failed connections that were too many per second to be listed, since this log was created. */
     public long omitted() {
         return source.omitted() - omittedAtStart;
     }
@@ -73,7 +73,7 @@ public final class FailureLog implements AutoCloseable {
         return entries.subscribe(capacity);
     }
 
-    /** The latest failed connections, newest first, including handshakes that are still waiting. */
+    /** The latest failed connections, newest first, including unanswered handshakes that have not timed out yet. */
     public List<FailedConnection> latest(ConnectionFilter filter, int limit) {
         List<FailedConnection> all =
                 new ArrayList<>(source.pending(connection -> connection.matches(filter), Math.min(limit, KEPT)));

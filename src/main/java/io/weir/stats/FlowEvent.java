@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
-/** An established or ended connection. */
+/** An event that reports that a connection was established or has ended. */
 public sealed interface FlowEvent {
 
     /** When the connection was established or, for a closed connection, the time of its last packet. */
@@ -18,9 +18,9 @@ public sealed interface FlowEvent {
     /**
      * The connection of the event.
      *
-     * @param proxy empty if the proxy was removed before the event was read
-     * @param target empty if the target was removed before the event was read
-     * @param splice present if a listener with SNI routes read the connection's TLS ClientHello
+     * @param proxy the proxy's name; empty if the proxy was removed before the event was read
+     * @param target the target; empty if it was removed before the event was read
+     * @param splice the result of SNI routing; present if the listener read the connection's TLS ClientHello
      */
     record Connection(
             Protocol protocol,
@@ -30,7 +30,7 @@ public sealed interface FlowEvent {
             Optional<Endpoint> target,
             Optional<Flow.Splice> splice) {
 
-        /** A connection that is not spliced. */
+        /** Creates a connection that did not go through SNI routing. */
         public Connection(
                 Protocol protocol, Flow.Peer client, Flow.Peer vip, Optional<String> proxy, Optional<Endpoint> target) {
             this(protocol, client, vip, proxy, target, Optional.empty());
@@ -46,34 +46,33 @@ public sealed interface FlowEvent {
      * The connection was established: TCP after its handshake, UDP after the second datagram.
      *
      * @param handshake the time from the client's SYN to the target's reply, with microsecond precision; empty for UDP,
-     *     for a retransmitted SYN, and for a connection that was adopted mid-stream
+     *     for a retransmitted SYN, and for a connection whose handshake this node did not see
      * @param promoted whether the connection was taken over from a peer
-     * @param age the time since it was established, on any node
+     * @param age the time since the connection was established, on this node or on a peer
      */
     record Opened(Instant time, Connection connection, Optional<Duration> handshake, boolean promoted, Duration age)
             implements FlowEvent {
 
-        /** Creates the event of a new connection. */
         public Opened(Instant time, Connection connection, Optional<Duration> handshake) {
             this(time, connection, handshake, false, Duration.ZERO);
         }
     }
 
     /**
-     * The connection ended. The event occurs when the data path removes the connection, one timeout after its last
+     * The connection ended. The event occurs only when the flow's entry expires, which is some time after its last
      * packet.
      *
      * @param duration the time from establishment to the last packet, with the precision of the kernel's clock (1 to 10
      *     ms)
-     * @param totals the traffic in each direction; zeros unless totals are kept
+     * @param totals the traffic in each direction; zero unless statistics are enabled
      */
     record Closed(Instant time, Connection connection, Duration duration, Flow.Totals totals, Ending ending)
             implements FlowEvent {}
 
     enum Ending {
-        /** TCP: FIN both ways. */
+        /** Both sides sent a TCP FIN. */
         FIN,
-        /** TCP: RST from either side. */
+        /** One side sent a TCP RST. */
         RESET,
         /** No packet arrived within the idle timeout. UDP flows normally end this way. */
         TIMEOUT,

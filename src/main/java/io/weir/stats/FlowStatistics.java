@@ -15,7 +15,7 @@ public final class FlowStatistics implements AutoCloseable {
     private AccessLog settings = AccessLog.DEFAULT;
     private volatile Logging logging = new Logging(Optional.empty(), 0);
 
-    /** @param lostEarlier lines that the writers of earlier settings lost */
+    /** @param lostEarlier the number of lines that were lost before the access log's settings last changed */
     private record Logging(Optional<AccessLogWriter> writer, long lostEarlier) {}
 
     /** @param source the event source, which is closed with this object */
@@ -25,7 +25,7 @@ public final class FlowStatistics implements AutoCloseable {
     }
 
     /**
-     * Polls at short intervals, for an observer that needs each event soon.
+     * Creates an instance that polls for events at short intervals, so that the observer gets each event quickly.
      *
      * @param source the event source, which is closed with this object
      */
@@ -46,7 +46,7 @@ public final class FlowStatistics implements AutoCloseable {
         this.stream = new FlowStream(source, names, observers, FlowStream.SHORT_PAUSE_NANOS);
     }
 
-    /** Starts reading. Buffered events arrive at once, so set up the proxy names and the access log first. */
+    /** Starts reading events. Set up proxy names and the access log first, because buffered events arrive at once. */
     public void start() {
         stream.start();
         failures.start();
@@ -64,7 +64,7 @@ public final class FlowStatistics implements AutoCloseable {
         settings = wanted;
     }
 
-    /** What the access log has lost, and why it is losing lines now. Never waits for the disk. */
+    /** Reports the lines that the access log has lost, and the current cause. Never waits for the disk. */
     public AccessLogLoss accessLogLoss() {
         Logging present = logging;
         AccessLogLoss loss =

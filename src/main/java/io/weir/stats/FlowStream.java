@@ -12,9 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the events of the data path, replaces proxy IDs and target indices with names, and distributes the events. It
- * polls every few milliseconds, because waking it from a BPF program would cost twenty times as much as writing the
- * event.
+ * Reads the data path's connection events, replaces proxy IDs and target indices with names, and distributes the events
+ * to subscribers. The reader polls every few milliseconds, because a wakeup from the BPF program would cost twenty
+ * times as much as writing the event.
  */
 public final class FlowStream implements AutoCloseable {
 
@@ -40,10 +40,10 @@ public final class FlowStream implements AutoCloseable {
     /** Receives every event, in order, on the reader's thread. Must not block. */
     public interface Observer {
 
-        /** @param raw the same event as the data path wrote it, with its timestamp and its connection's mode */
+        /** @param raw the event as the data path wrote it, which also has the timestamp and the forwarding mode */
         void seen(FlowEvent event, RawEvent raw);
 
-        /** Receives the FINs and RSTs of connections. Subscribers do not get them. */
+        /** Called when a connection sees a FIN or an RST. Only observers get these events; subscribers do not. */
         default void flagsChanged(Connection connection, RawEvent raw, RawEvent.FlagsChanged change) {}
     }
 
@@ -72,30 +72,22 @@ public final class FlowStream implements AutoCloseable {
         return this;
     }
 
-    /**
-     * Subscribes to all events from now on.
-     *
-     * @param capacity how many events may wait, at least 1
-     */
+    /** Subscribes to all future events. {@code capacity} is the size of the subscriber's queue, at least 1. */
     public Subscription<FlowEvent> subscribe(int capacity) {
         return all.subscribe(capacity);
     }
 
-    /** Like {@link #subscribe}, but each event includes the connection's translated source. */
+    /** Like {@link #subscribe}, but each event also has the source address that the target sees after NAT. */
     public Subscription<Sourced<FlowEvent>> subscribeWithSources(int capacity) {
         return sourced.subscribe(capacity);
     }
 
-    /**
-     * Subscribes to the ends of connections from now on.
-     *
-     * @param capacity how many events may wait, at least 1
-     */
+    /** Like {@link #subscribeWithSources}, but only for the events of connections that have ended. */
     public Subscription<Sourced<Closed>> subscribeToEnds(int capacity) {
         return ends.subscribe(capacity);
     }
 
-    /** Subscribes to the data path's requests for endpoint probes from now on. */
+    /** Subscribes to the data path's requests to send TCP probes to a connection's client and target. */
     public Subscription<ProbeRequest> subscribeToProbes(int capacity) {
         return probes.subscribe(capacity);
     }
@@ -120,7 +112,7 @@ public final class FlowStream implements AutoCloseable {
     }
 
     private int readBatch() {
-        // Read both clocks together, because the wall clock may have been set since the last poll.
+        // Event times are monotonic. Convert them with a fresh offset, because the wall clock may have been set.
         Instant now = Instant.now();
         long nanos = System.nanoTime();
         return source.read(event -> dispatch(event, now.plusNanos(event.nanos() - nanos)), BATCH);
@@ -178,7 +170,7 @@ public final class FlowStream implements AutoCloseable {
             thread.join();
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
-            return; // keep the source open, because the thread may still read from it
+            return; // keep the event source open, because the reader thread may still be using it
         }
         source.close();
     }

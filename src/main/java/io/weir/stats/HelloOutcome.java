@@ -3,32 +3,31 @@ package io.weir.stats;
 import java.util.Locale;
 
 /**
- * The result of reading the first bytes of a connection to a proxy with SNI routes, in the order of {@code enum
- * hello_outcome}. For {@link #UNKNOWN_NAME} through {@link #INCOMPLETE}, the connection falls back to the source routes
- * and the default target. With {@code :when-no-name :reject}, {@link #UNREADABLE} through {@link #INCOMPLETE} are reset
- * instead.
+ * The result of reading a connection's TLS ClientHello for SNI routing. The order matches {@code enum hello_outcome} in
+ * the BPF code. For {@link #UNKNOWN_NAME} through {@link #INCOMPLETE}, the connection falls back to the source routes
+ * and the default target. With {@code :when-no-name :reject}, the connection is reset instead for {@link #UNREADABLE}
+ * through {@link #INCOMPLETE}.
  */
 public enum HelloOutcome {
     /** An SNI route matches the server name. */
     ROUTED,
     /** No SNI route matches the server name. */
     UNKNOWN_NAME,
-    /** The hello has no server name. */
+    /** The ClientHello has no server name. */
     NO_NAME,
-    /** The hello has inconsistent lengths, or its server name is too far from the start. */
+    /** The ClientHello has inconsistent lengths, or its server name is too far from the start. */
     UNREADABLE,
-    /** The client uses another protocol. */
+    /** The client's first bytes are not TLS. */
     NOT_TLS,
-    /** The client sent nothing in time. */
+    /** The client sent nothing before the timeout. */
     SILENT,
-    /** The hello began, but its server name did not arrive in time. */
+    /** The ClientHello began, but its server name did not arrive before the timeout. */
     INCOMPLETE,
     /** The client gave up before a target was chosen. */
     ABANDONED,
     /** The connection was evicted by a newer one before a target was chosen. */
     EVICTED;
 
-    /** The name in metrics and status. */
     public String text() {
         return name().toLowerCase(Locale.ROOT);
     }

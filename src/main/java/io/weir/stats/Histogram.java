@@ -9,12 +9,10 @@ import java.util.concurrent.atomic.AtomicLongArray;
 public final class Histogram {
 
     private final List<Duration> bounds;
-    /** A counter for each bucket, one for the values above the last bound, and the sum in nanoseconds. */
+    /** Holds the count of each bucket, then the count of values above the last bound, then the sum in nanoseconds. */
     private final AtomicLongArray counts;
 
-    /**
-     * @param bounds upper bounds of the buckets, in ascending order; a value that equals a bound belongs to its bucket
-     */
+    /** @param bounds the inclusive upper bounds of the buckets, in ascending order */
     public Histogram(List<Duration> bounds) {
         this.bounds = List.copyOf(bounds);
         this.counts = new AtomicLongArray(bounds.size() + 2);

@@ -65,7 +65,7 @@ public final class Latencies {
         return all;
     }
 
-    /** Only the handshake times of all targets. */
+    /** Returns the distribution of handshake times for each target. */
     public Map<Endpoint, Distribution> handshakes() {
         Map<Endpoint, Distribution> all = new TreeMap<>();
         targets.forEach(

@@ -54,7 +54,7 @@ final class LogFormat {
         };
     }
 
-    /** @param last an optional field at the end of the line */
+    /** @param last the name and value of an optional extra field at the end of the log line */
     private record Line(
             Instant time,
             Optional<FlowEvent.Connection> connection,
@@ -98,7 +98,7 @@ final class LogFormat {
         }
     }
 
-    /** A JSON object with the time in the format of RFC 3339. */
+    /** Formats a log line as a JSON object, with the time in the format of RFC 3339. */
     static String json(Sourced<Closed> sourced) {
         return json(Line.of(sourced));
     }
@@ -155,7 +155,7 @@ final class LogFormat {
         return '"' + escaped(text) + '"';
     }
 
-    /** A field of the common log format without quotes. */
+    /** Formats an unquoted field of the common log format. Spaces are escaped, and an empty field becomes "-". */
     private static String unquoted(String text) {
         return text.isEmpty() ? "-" : escaped(text).replace(" ", "\\u0020");
     }

@@ -8,12 +8,10 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * An event of the data path, with proxy IDs and target indices instead of names.
+ * A connection event as the data path writes it, with numeric proxy IDs and target indices instead of names.
  *
- * @param nanos when the data path wrote it, by the monotonic clock of {@link System#nanoTime}
- * @param proxy the proxy's ID
- * @param target index of the target
- * @param what the change of the connection
+ * @param nanos when the data path wrote the event, on the clock of {@link System#nanoTime}
+ * @param what what happened to the connection
  */
 public record RawEvent(
         long nanos,
@@ -30,9 +28,9 @@ public record RawEvent(
     public sealed interface Change {}
 
     /**
-     * @param handshake time from the client's SYN to the target's answer, if it is known
+     * @param handshake the time from the client's SYN to the target's answer, if it is known
      * @param promoted whether the connection was taken over from a peer
-     * @param age time since it was established, on whichever node
+     * @param age the time since the connection was established, on this node or on a peer
      */
     public record Opening(Optional<Duration> handshake, boolean promoted, Duration age) implements Change {}
 
@@ -44,7 +42,7 @@ public record RawEvent(
             implements Change {}
 
     /**
-     * A FIN or an RST has passed. Only a node that replicates its flows gets this event.
+     * The data path has forwarded a FIN or an RST. This event is sent only if the node replicates its flows.
      *
      * @param age time since the connection was established
      * @param idle time since its last packet
@@ -53,9 +51,9 @@ public record RawEvent(
     public record FlagsChanged(Duration age, Duration idle, int flags) implements Change {}
 
     /**
-     * The data path asks the node to probe the connection's endpoints.
+     * The data path asks the node to send TCP probes to the connection's client and target.
      *
-     * @param isDeleted whether the connection was ended here, and its endpoints are still to be reset
+     * @param isDeleted whether the connection was deleted on this node, so that both ends must still be reset
      */
     public record ProbeDue(boolean isDeleted) implements Change {}
 }

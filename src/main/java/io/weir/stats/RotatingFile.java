@@ -28,8 +28,8 @@ final class RotatingFile implements AutoCloseable {
     private Optional<Open> open = Optional.empty();
 
     /**
-     * @param file the path with symbolic links resolved, because an operator may have moved the logs
-     * @param identity the file key at the time of opening
+     * @param file the log file's path with symbolic links resolved, because the logs may have been moved elsewhere
+     * @param identity the file's device and inode when it was opened
      */
     private record Open(FileChannel channel, Path file, Object identity) {}
 
@@ -47,11 +47,7 @@ final class RotatingFile implements AutoCloseable {
         return path;
     }
 
-    /**
-     * Creates or opens the file without writing to it.
-     *
-     * @throws IOException if the file is not writable
-     */
+    /** Creates or opens the file without writing to it. Throws if the file is not writable. */
     void open() throws IOException {
         channel();
     }
@@ -82,11 +78,7 @@ final class RotatingFile implements AutoCloseable {
         }
     }
 
-    /**
-     * Closes the file if another process has moved or removed it. The next {@link #append} then creates a new one.
-     *
-     * @throws IOException if this cannot be checked
-     */
+    /** Closes the file if another process has moved or removed it. The next {@link #append} creates a new one. */
     void closeIfReplaced() throws IOException {
         if (open.isPresent() && !open.get().identity().equals(identity().orElse(path))) {
             close();
@@ -95,7 +87,7 @@ final class RotatingFile implements AutoCloseable {
 
     private FileChannel channel() throws IOException {
         if (open.isEmpty()) {
-            // Not APPEND, because some file systems cannot truncate such a channel.
+            // The file is not opened with O_APPEND, because some file systems then refuse to truncate it.
             OwnFiles.Opened opened = OwnFiles.open(path, OwnFiles.FOR_GROUP);
             FileChannel channel = opened.channel();
             try {
@@ -144,7 +136,7 @@ final class RotatingFile implements AutoCloseable {
         return file.resolveSibling(file.getFileName() + "." + age);
     }
 
-    /** The identity of the file that has this name now; empty if there is none. */
+    /** The device and inode of the file that is now at the log's path; empty if there is none. */
     private Optional<Object> identity() throws IOException {
         try {
             return Optional.of(
@@ -158,7 +150,7 @@ final class RotatingFile implements AutoCloseable {
         try {
             channel.truncate(size);
         } catch (IOException alsoFailed) {
-            // The incomplete line is removed when the file is opened again.
+            // Ignore the error: the incomplete last line is removed when the file is opened again.
         }
     }
 
@@ -168,7 +160,7 @@ final class RotatingFile implements AutoCloseable {
             try {
                 open.get().channel().close();
             } catch (IOException failed) {
-                // Nothing is lost, because the lines are already written.
+                // Ignore the error, because all lines are already written.
             }
             open = Optional.empty();
         }

@@ -13,10 +13,10 @@ import java.util.function.Predicate;
 public interface TrackedFlows {
 
     /**
-     * @param flow the flow, with its totals if they are requested and kept
+     * @param flow the flow; it has packet and byte counts if they were requested and statistics are enabled
      * @param proxy the proxy's ID
      * @param target the target's index
-     * @param silent whether lists omit the flow, because it is not open and has been idle for longer than its timeout
+     * @param silent whether to omit the flow from listings, because it is not open and has been idle beyond its timeout
      */
     record TrackedFlow(Flow flow, int proxy, int target, boolean silent, Optional<TranslatedSource> source) {}
 
@@ -29,8 +29,8 @@ public interface TrackedFlows {
     void walk(Predicate<TrackedFlow> visitor);
 
     /**
-     * The flows that still exist at these sorted positions, in order. Implementations with a direct lookup override
-     * this scan.
+     * Returns the flows that still exist for these sorted keys, in the same order. This default scans the whole table;
+     * implementations that can look up a key override it.
      */
     default List<TrackedFlow> find(List<Cursor> positions) {
         Set<Cursor> wanted = Set.copyOf(positions);

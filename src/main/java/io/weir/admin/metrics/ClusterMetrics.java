@@ -8,12 +8,11 @@ import io.weir.flow.ReplicationStatus;
 import io.weir.model.BgpStatus;
 import java.util.Locale;
 
-/** Metrics of the cluster and of BGP. */
 final class ClusterMetrics {
 
     private ClusterMetrics() {}
 
-    /** Without a cluster, only {@code lb_cluster_up} has a sample, which is 0. */
+    /** Adds the cluster's metrics. Without a cluster, only {@code lb_cluster_up} is published, with the value 0. */
     static void addTo(Page page, ClusterStatus status) {
         page.gauge("lb_cluster_up", "Whether the node is a member of a cluster (1=yes).")
                 .add(status.state() == ClusterStatus.State.RUNNING);

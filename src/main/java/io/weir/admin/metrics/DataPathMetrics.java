@@ -42,13 +42,17 @@ final class DataPathMetrics {
         addFailures(page, snapshot);
     }
 
-    /** A proxy with SNI routes publishes every outcome from the start, so that rate() sees the first increment. */
+    /**
+     * Adds the counts of TLS ClientHellos by outcome. A proxy with SNI routes publishes zero counts as well, so that
+     * Prometheus's rate() sees the first increment.
+     */
     private void addHellos(Page page, Snapshot snapshot) {
         Map<Integer, Map<HelloOutcome, Long>> counted = counts.hellos();
         Map<String, Map<Integer, long[]>> rows = new TreeMap<>();
         for (Snapshot.ProxyStatus status : snapshot.proxies()) {
             Map<HelloOutcome, Long> outcomes = counted.getOrDefault(status.number(), Map.of());
-            // Keep publishing after the last route is removed, or a new route would make the old counts appear as new.
+            // Keep publishing the counts after the proxy's last SNI route is removed. Otherwise, when a route is added
+            // later, Prometheus would see the old counts reappear as a sudden increase.
             if (!status.proxy().sniRoutes().isEmpty() || !outcomes.isEmpty()) {
                 long[] row = OUTCOMES.stream()
                         .mapToLong(outcome -> outcomes.getOrDefault(outcome, 0L))
@@ -68,7 +72,7 @@ final class DataPathMetrics {
         });
     }
 
-    /** With source NAT, each target can use all ports of each source address, independently of other targets. */
+    /** Adds the usage of source NAT ports. It is per target, because each target has its own pool of ports. */
     private void addSourcePorts(Page page, Snapshot snapshot, Map<ProxyTarget, MetricTarget> backends) {
         MetricFamily used = page.gauge(
                 "lb_source_ports_used",

@@ -50,7 +50,7 @@ record HealthMetrics(CheckLatencies latencies) {
         });
     }
 
-    /** A status forced by the operator overrides the check results. */
+    /** Whether the target is healthy. A status that the operator has forced overrides the check results. */
     private static boolean isHealthy(Snapshot snapshot, ProxyTarget target) {
         Conditions conditions = snapshot.conditions();
         boolean isChecked = snapshot.settings()

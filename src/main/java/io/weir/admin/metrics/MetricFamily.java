@@ -24,7 +24,7 @@ record MetricFamily(String name, Type type, String help, List<String> labels, Li
         this(name, type, help, labels, new ArrayList<>());
     }
 
-    /** Creates families and collects them in the order of their creation. */
+    /** Creates the metric families of one scrape, and keeps them in the order of creation. */
     static final class Page {
         private final List<MetricFamily> families = new ArrayList<>();
 
@@ -71,7 +71,6 @@ record MetricFamily(String name, Type type, String help, List<String> labels, Li
         return values;
     }
 
-    /** Converts to seconds, the unit of all times in metrics. */
     static double seconds(Duration time) {
         return time.toNanos() / 1e9;
     }

@@ -19,7 +19,7 @@ record MetricTarget(ProxyStatus status, int index, List<String> labels) {
 
     static final String[] LABELS = {"proxy_name", "target_ip", "target_port"};
 
-    /** The targets of all proxies, sorted. A target that is in several groups of a proxy is listed once. */
+    /** The targets of all proxies, sorted. A target that several routes of one proxy use is listed once. */
     static Map<ProxyTarget, MetricTarget> all(Snapshot snapshot) {
         Map<ProxyTarget, MetricTarget> all = new TreeMap<>();
         for (ProxyStatus status : snapshot.proxies()) {

@@ -49,15 +49,10 @@ public final class Metrics {
     private volatile Supplier<BgpStatus> bgp = () -> BgpStatus.NONE;
 
     /**
-     * @param snapshots supplies the engine's latest snapshot
      * @param answers the handshake latencies of targets
      * @param resolved whether the last lookup of a host name found addresses; empty if the name is not refreshed
-     * @param reloads the results of reloads
      * @param vips this node's role in each VRRP instance
      * @param refusedCalls the number of denied admin API requests, by reason
-     * @param outages the current problems
-     * @param cluster supplies the status of the cluster
-     * @param version Weir's version
      */
     public Metrics(
             Supplier<Snapshot> snapshots,
@@ -94,8 +89,8 @@ public final class Metrics {
     }
 
     /**
-     * All families, including those without samples. Synchronized, because {@link MonotonicCounts} needs its readings
-     * in the order in which they are published.
+     * Reads all metric families, including those without samples. The method is synchronized, because {@link
+     * MonotonicCounts} would mistake readings that arrive out of order for a counter reset.
      */
     synchronized List<MetricFamily> families() {
         Snapshot snapshot = snapshots.get();

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Provides the metrics to a registry of the Prometheus library, so that a program can publish them together with its own. */
+/** Exposes Weir's metrics to a Prometheus client registry, for programs that embed Weir. */
 final class MetricsCollector extends Collector implements Collector.Describable {
 
     private final Supplier<List<MetricFamily>> families;
@@ -24,8 +24,8 @@ final class MetricsCollector extends Collector implements Collector.Describable 
     }
 
     /**
-     * Includes families without samples, because a registry asks for the names only once. A filtered scrape would
-     * otherwise miss families that get samples later.
+     * Lists all metric families, even those without samples. A registry asks for the names only once, so a scrape that
+     * filters by name would otherwise miss families that get their samples later.
      */
     @Override
     public List<MetricFamilySamples> describe() {

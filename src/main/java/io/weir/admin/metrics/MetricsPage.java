@@ -35,7 +35,7 @@ final class MetricsPage extends Handler.Abstract {
     private final Metrics metrics;
     private final HeapShare readings = new HeapShare(Heap.LIMIT / 16);
 
-    /** One reading of the metrics, with the heap reservation that it holds until it is sent. */
+    /** The metrics of one scrape, with the heap that stays reserved for them until they are sent. */
     private record Reading(List<MetricFamily> families, HeapShare.Lease lease) {}
 
     MetricsPage(String path, Metrics metrics) {
@@ -67,8 +67,8 @@ final class MetricsPage extends Handler.Abstract {
     }
 
     /**
-     * Reads the metrics, then reserves heap for them. The lock is held throughout, so that at most one reading exists
-     * without a reservation.
+     * Reads the metrics, then reserves heap for the result, whose size is known only afterwards. The method is
+     * synchronized, so that at most one result at a time uses heap that is not reserved.
      */
     private synchronized Reading read(long deadlineNanos) {
         if (deadlineNanos - System.nanoTime() > 0) {
@@ -102,7 +102,7 @@ final class MetricsPage extends Handler.Abstract {
             response.getHeaders().put(HttpHeader.CONTENT_TYPE, format.contentType());
             response.getHeaders().put(HttpHeader.CONNECTION, "close");
             if (response.getRequest().getConnectionMetaData().getHttpVersion() == HttpVersion.HTTP_1_1) {
-                // Without chunked encoding, a truncated page would look like a complete one with fewer targets.
+                // Without chunked encoding, Prometheus could not tell a truncated response from a complete one.
                 response.getHeaders().put(HttpHeader.TRANSFER_ENCODING, "chunked");
             }
         }

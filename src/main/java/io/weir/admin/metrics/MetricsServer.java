@@ -80,11 +80,7 @@ public final class MetricsServer implements AutoCloseable {
         }
     }
 
-    /**
-     * Starts to listen.
-     *
-     * @throws IllegalStateException if the port cannot be opened on this address
-     */
+    /** @throws IllegalStateException if the port cannot be opened on this address */
     public static MetricsServer start(ControlPlane.Metrics settings, Metrics metrics) {
         return new MetricsServer(settings, metrics, Duration.ofSeconds(10));
     }

@@ -34,8 +34,8 @@ final class MetricsText {
     private final Map<Duration, String> bounds = new HashMap<>();
 
     /**
-     * Whether all label values so far were plain ASCII. Such text can be copied, which is several times faster than
-     * encoding it.
+     * Whether all label values so far were ASCII. If so, the text is copied to the output without UTF-8 encoding, which
+     * is several times faster.
      */
     private boolean isPlain = true;
 
@@ -44,7 +44,6 @@ final class MetricsText {
         this.parts = parts;
     }
 
-    /** Formats the families that have samples as one string. */
     static String of(List<MetricFamily> families, Format format) {
         ByteArrayOutputStream whole = new ByteArrayOutputStream();
         whole.writeBytes(write(families, format, whole::writeBytes));
@@ -70,7 +69,7 @@ final class MetricsText {
         return part;
     }
 
-    /** In OpenMetrics, a counter's family name has no {@code _total} suffix, but its samples do. */
+    /** Writes one family. In OpenMetrics, a counter's family name lacks the {@code _total} suffix of its samples. */
     private void add(MetricFamily family) {
         String name = family.name();
         String published = family.type() == Type.COUNTER && format == Format.OPEN_METRICS
@@ -122,7 +121,7 @@ final class MetricsText {
         return value;
     }
 
-    /** @param labels names and values, as they are written between the braces */
+    /** @param labels the formatted labels, as they appear between the braces of a Prometheus sample */
     private void add(String name, StringBuilder labels, Distribution distribution) {
         String bucket = name + "_bucket{" + labels + (labels.isEmpty() ? "le=\"" : ",le=\"");
         for (Distribution.Bucket below : distribution.buckets()) {

@@ -4,30 +4,31 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Keeps published counters from decreasing. The data path counts a target under an index, and restarts at 0 when the
- * target gets a new index. The last values of the old index are therefore added to the published sum. A row is a set of
- * related counters; if any of them decreases, the whole row is treated as reset.
+ * Keeps published counters from decreasing. The data path keeps a target's counters in an array slot, and they restart
+ * at 0 when the target moves to another slot. This class adds the old slot's last values to the published counters.
+ *
+ * <p>A row is a set of related counters. If any counter in a row decreases, the whole row is treated as reset.
  *
  * @param <K> the key of a published counter, for example a target
  * @param <S> the data path's slot for the counter; a key can have several slots at once
  */
 final class MonotonicCounts<K, S> {
 
-    /** How many removed keys are remembered, in case they are configured again. */
+    /** The number of removed targets or proxies whose counts are kept, in case they are configured again. */
     private static final int REMEMBERED = 16_384;
 
     private final int numbers;
     private final Map<K, Account<S>> accounts = new LinkedHashMap<>();
     private final LinkedHashMap<K, long[]> gone = new LinkedHashMap<>();
 
-    /** @param numbers the number of values in a row */
+    /** @param numbers the number of counters that each key has */
     MonotonicCounts(int numbers) {
         this.numbers = numbers;
     }
 
     /**
-     * @param carried the sum of the slots that were removed or reset
-     * @param last the last row of each current slot
+     * @param carried the accumulated counts from data path slots that were removed or reset
+     * @param last the counter values last read from each slot that is still in use
      */
     private record Account<S>(long[] carried, Map<S, long[]> last) {
 
@@ -50,8 +51,10 @@ final class MonotonicCounts<K, S> {
     }
 
     /**
-     * @param now the current rows, by key and slot
-     * @return the row to publish for each key
+     * Converts the data path's current counter values into values that never decrease.
+     *
+     * @param now the current values, by key and by data path slot
+     * @return the values to publish for each key
      */
     Map<K, long[]> settle(Map<K, Map<S, long[]>> now) {
         accounts.entrySet().removeIf(entry -> {

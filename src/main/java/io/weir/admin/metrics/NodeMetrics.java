@@ -96,7 +96,7 @@ record NodeMetrics(
         MetricFamily refused =
                 page.counter("lb_admin_refused_total", "Admin API requests denied, by reason.", "reason");
         refusedCalls.get().forEach((reason, count) -> refused.add(count, reason));
-        // Every kind is published from the start, so that alerts see the change from 0.
+        // Publish 0 for kinds of problems that have not occurred, so that alert rules see the change from 0.
         MetricFamily problems = page.gauge("lb_outages", "Current problems by kind; 'weir status' lists them.", "kind");
         List<Outage.Ongoing> ongoing = outages.get();
         for (Outage.Kind kind : Outage.Kind.values()) {

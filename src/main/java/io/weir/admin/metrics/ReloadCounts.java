@@ -20,7 +20,7 @@ public final class ReloadCounts {
         /** The data path or a listener could not be changed. The old configuration was restored. */
         FAILED;
 
-        /** The name in metrics and in the reload record. */
+        /** The result's name, as used in metrics and in the file that records the last reload. */
         public String word() {
             return name().toLowerCase(Locale.ROOT);
         }
@@ -55,7 +55,10 @@ public final class ReloadCounts {
                 + (result == Result.REFUSED ? "; correct the file" : "; remove the cause") + ", then 'weir reload'");
     }
 
-    /** Counts a failed request without raising {@code reload_failed}, because the node's file is not at fault. */
+    /**
+     * Counts a reload that failed because of a configuration sent to the admin API. This does not raise the {@code
+     * reload_failed} alert, because the node's own file is not at fault.
+     */
     public synchronized void failedForCaller(Result result) {
         counts.merge(result, 1L, Long::sum);
     }

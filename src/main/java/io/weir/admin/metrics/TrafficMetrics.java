@@ -40,8 +40,8 @@ final class TrafficMetrics {
     private final MonotonicCounts<ProxyTarget, Place> proxyVolumes = new MonotonicCounts<>(4);
 
     /**
-     * @param snapshots supplies the latest snapshot. It is read again after the counters: if an index then belongs to another
-     *     target, its counters are skipped.
+     * @param snapshots supplies the node's current state. It is called again after the counters are read, to skip
+     *     counters whose target index was reassigned in the meantime.
      */
     TrafficMetrics(Supplier<Snapshot> snapshots, DataPathCounts counts, Latencies latencies) {
         this.snapshots = snapshots;
@@ -113,7 +113,7 @@ final class TrafficMetrics {
         Map<ProxyTarget, Long> active = new LinkedHashMap<>();
         Map<ProxyTarget, Map<Place, long[]>> rows = new LinkedHashMap<>();
         backends.forEach((target, backend) -> {
-            if (target.endpoint().equals(targets.get(backend.index()))) { // publish 0 until the first connection
+            if (target.endpoint().equals(targets.get(backend.index()))) { // start each configured target at 0
                 active.put(target, 0L);
                 rows.put(target, Map.of(backend.place(), new long[1]));
             }
@@ -135,7 +135,7 @@ final class TrafficMetrics {
         return new long[] {forward.packets(), reverse.packets(), forward.bytes(), reverse.bytes()};
     }
 
-    /** Adds a {@link #row} under these labels and the direction. */
+    /** Adds the packet and byte counts of a {@link #row} as samples, one per traffic direction. */
     private static void add(MetricFamily packets, MetricFamily bytes, long[] row, List<String> labels) {
         for (int i = 0; i < DIRECTIONS.size(); i++) {
             List<String> directed = new ArrayList<>(labels);
@@ -146,8 +146,8 @@ final class TrafficMetrics {
     }
 
     /**
-     * Merges two maps into a compact immutable one. The result is kept between scrapes and nearly always has one entry,
-     * for which a HashMap needs five times the memory.
+     * Merges two maps into an immutable map. The result is kept between scrapes and nearly always has one entry, and a
+     * HashMap with one entry would need five times as much memory.
      */
     private static <S> Map<S, long[]> union(Map<S, long[]> earlier, Map<S, long[]> later) {
         Map<S, long[]> union = new HashMap<>(earlier);
@@ -155,7 +155,7 @@ final class TrafficMetrics {
         return Map.copyOf(union);
     }
 
-    /** The proxy and target of a counter slot; empty if either no longer exists. */
+    /** Resolves the data path's proxy ID and target index. Returns empty if the proxy or target no longer exists. */
     private static Optional<ProxyTarget> target(Place place, Snapshot snapshot, Map<Integer, Endpoint> targets) {
         return Optional.ofNullable(snapshot.proxyNames().get(place.proxy()))
                 .flatMap(proxy -> Optional.ofNullable(targets.get(place.target()))

@@ -24,20 +24,20 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Makes the JSON schemas (2020-12, as in OpenAPI 3.1) of shapes, and collects named ones. */
+/** Generates the JSON schemas (draft 2020-12, as in OpenAPI 3.1) of request and response types. */
 final class Schemas {
 
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
     private static final PropertyNamingStrategies.KebabCaseStrategy KEBAB =
             new PropertyNamingStrategies.KebabCaseStrategy();
 
-    /** The explicitly written schemas: parts of the configuration, and request bodies that have no view record. */
+    /** The predefined schemas, which are not derived from a Java record: the configuration and some request bodies. */
     private final ObjectNode written = requests();
 
     private final Map<String, JsonNode> components = new TreeMap<>();
     private final Map<String, Class<?>> views = new HashMap<>();
 
-    /** @param configuration {@link io.weir.config.ConfigSchemas#all} */
+    /** @param configuration the configuration's schemas by name, from {@link io.weir.config.ConfigSchemas#all} */
     Schemas(Map<String, Object> configuration) {
         configuration.forEach((name, schema) -> written.set(name, ApiJson.node(schema)));
     }
@@ -70,7 +70,7 @@ final class Schemas {
     }
 
     private ObjectNode config(String name) {
-        // These schemas refer to each other, so all of them are added.
+        // Add all predefined schemas, not only the requested one, because they refer to each other.
         written.properties().forEach(part -> components.putIfAbsent(part.getKey(), part.getValue()));
         if (!components.containsKey(name)) {
             throw new IllegalArgumentException("there is no schema of " + name);
@@ -128,13 +128,13 @@ final class Schemas {
             throw new IllegalArgumentException("two views are called " + name);
         }
         if (known == null) {
-            components.put(name, NODES.objectNode()); // added first, because a view may refer to itself
+            components.put(name, NODES.objectNode()); // a placeholder, in case the type refers to itself
             components.put(name, object(view));
         }
         return reference(name);
     }
 
-    /** The schema of {@code ProxyView} is called {@code Proxy}, unless the configuration has a schema of that name. */
+    /** Names a record's schema: {@code ProxyView} becomes {@code Proxy}, unless a predefined schema has that name. */
     private String name(Class<?> view) {
         String shown = view.getSimpleName().replaceFirst("View$", "");
         return written.has(shown) ? view.getSimpleName() : shown;

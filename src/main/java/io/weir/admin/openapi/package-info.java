@@ -1,4 +1,2 @@
-/**
- * Makes the OpenAPI document from the declarations of the routes and from the records of the views.
- */
+/** Generates the OpenAPI document from the route declarations and their response records. */
 package io.weir.admin.openapi;

@@ -8,7 +8,7 @@ import java.util.List;
 /** Routes for the load-balancing algorithm and for switching connection statistics on or off. */
 record BalanceRoutes(ManagedNode node) {
 
-    /** @param weighted whether least-connections multiplies by the configured weight */
+    /** @param weighted whether the least-connections algorithm takes the targets' configured weights into account */
     record LoadBalancingView(Algorithm algorithm, boolean weighted, long updateIntervalMs) {}
 
     /** @param enabled whether flow events and per-connection totals are recorded */

@@ -21,7 +21,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Routes for cluster status, membership and synchronization. */
 record ClusterRoutes(ManagedNode node, Cluster cluster) {
 
     private static final List<String> FACTS =
@@ -51,7 +50,7 @@ record ClusterRoutes(ManagedNode node, Cluster cluster) {
     private RouteResponse forget(Request request) {
         String name = request.path("node");
         List<ClusterNode> named = cluster.status().nodes().stream()
-                // A replacement node has the same host name as the old one, so both are shown with their ids.
+                // Also accept "host (id)", which is how nodes are displayed when two of them have the same host name.
                 .filter(one -> one.node().name().equals(name)
                         || Set.of(name, name + " (" + one.node() + ")").contains(cluster.nameOf(one.node())))
                 .toList();
@@ -98,7 +97,6 @@ record ClusterRoutes(ManagedNode node, Cluster cluster) {
                 .about(target + " is " + fact);
     }
 
-    /** Nodes that died without leaving. */
     private Set<NodeId> dead() {
         return cluster.status().nodes().stream()
                 .filter(node -> node.state() == ClusterNode.State.DEAD)
@@ -106,7 +104,7 @@ record ClusterRoutes(ManagedNode node, Cluster cluster) {
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    /** @param dead the dead nodes, whether or not they took part in the synchronization */
+    /** @param dead all dead nodes, including those that died before the synchronization began */
     private RouteResponse.Done done(SyncResult result, Set<NodeId> dead) {
         List<String> parts = new ArrayList<>();
         if (result.isAlone()) {

@@ -73,7 +73,7 @@ public record ConnectionRoutes(ManagedNode node) {
      * @param target the target's address; null if none was chosen
      * @param failure the kind of failure, as in {@code lb_failed_connections_total}
      * @param reason the data path's more specific reason, if any; {@code retried} if another target was tried
-     * @param pending whether the handshake is still waiting, and is therefore not counted yet
+     * @param pending whether the handshake has not timed out yet, so that no failure counter includes it
      */
     public record FailedView(
             String time,
@@ -103,8 +103,8 @@ public record ConnectionRoutes(ManagedNode node) {
     }
 
     /**
-     * @param omitted how many failed connections since the node's start were counted but not listed because of the rate
-     *     limit
+     * @param omitted the number of failed connections since the node started that are missing from the list, because
+     *     the data path records only a limited number per second
      */
     public record FailuresView(List<FailedView> connections, long omitted) {}
 
@@ -113,7 +113,7 @@ public record ConnectionRoutes(ManagedNode node) {
     public record EndedView(long ended) {}
 
     /**
-     * Traffic is zero without statistics.
+     * Totals over the flow table. The packet and byte counts are zero unless statistics are enabled.
      *
      * @param totalConnections the number of open connections
      */

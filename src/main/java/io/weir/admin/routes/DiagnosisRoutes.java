@@ -30,7 +30,7 @@ import java.util.function.Supplier;
 public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
 
     private static final Duration POLL = Duration.ofMillis(25);
-    /** The number of polls between heartbeats, which are needed because only a write detects a disconnected reader. */
+    /** The number of polls between heartbeats. Heartbeats are needed because only a write detects a closed socket. */
     private static final int POLLS_TO_HEARTBEAT = 10;
 
     /**
@@ -47,7 +47,7 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
 
     /**
      * @param hook {@code xdp}, {@code tc} or {@code egress}
-     * @param verdict the verdict, named as in {@code lb_verdicts_total}, like the reason
+     * @param verdict what happened to the packet, named as in the metric {@code lb_verdicts_total}
      * @param out the outgoing frame; null if the packet was dropped
      */
     public record PacketView(
@@ -132,7 +132,7 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
                 response.setHeader("X-Accel-Buffering", "no");
                 pump(trace, () -> number.get().equals(filter.proxy()), response.getOutputStream());
             } catch (IOException gone) {
-                // The reader disconnected, which ends the trace.
+                // The client disconnected, which ends the trace.
             } catch (InterruptedException stopped) {
                 Thread.currentThread().interrupt();
             }
@@ -149,7 +149,12 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
         }
     }
 
-    /** @param hasProxy whether the filter's proxy still exists; a new proxy with the same name gets another ID */
+    /**
+     * Streams traced packets to the caller.
+     *
+     * @param hasProxy whether the traced proxy still exists. The trace ends when the proxy is removed, because a new
+     *     proxy with the same name would have another ID.
+     */
     private void pump(Inspection.Trace trace, BooleanSupplier hasProxy, OutputStream out)
             throws IOException, InterruptedException {
         BooleanSupplier isAuthorized = events.admitted();

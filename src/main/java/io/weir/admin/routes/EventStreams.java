@@ -28,8 +28,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 
 /**
- * Server-sent events (the HTML standard's text/event-stream). Each reader has a bounded queue. A reader that is too slow is
- * disconnected and counted, so it never delays the node or other readers.
+ * Streams server-sent events (text/event-stream). Each client has a bounded queue. A client that is too slow is
+ * disconnected and counted, so it never delays the node or other clients.
  */
 public final class EventStreams implements AutoCloseable {
 
@@ -51,10 +51,7 @@ public final class EventStreams implements AutoCloseable {
         this.node = node;
     }
 
-    /**
-     * @param streams open streams
-     * @param dropped readers that were disconnected because they were too slow
-     */
+    /** @param dropped the number of clients that were disconnected because they read too slowly */
     record StreamsView(int streams, long dropped) {}
 
     StreamsView view() {
@@ -74,7 +71,7 @@ public final class EventStreams implements AutoCloseable {
                         .by(request -> RouteResponse.ok(stream(request))));
     }
 
-    /** Starts a thread that records recent events and limits the backlog of stalled readers. */
+    /** Starts a thread that records recent events, and that drops the backlog of clients that have stopped reading. */
     public void remember() {
         Sources sources = new Sources(Set.copyOf(EventView.REMEMBERED));
         Thread.ofVirtual().name("weir-admin-events").start(() -> {
@@ -119,7 +116,7 @@ public final class EventStreams implements AutoCloseable {
             response.setHeader("X-Accel-Buffering", "no"); // stops HTTP proxies from buffering the events
             pump(response.getOutputStream(), sources, kinds);
         } catch (IOException gone) {
-            // The reader disconnected, or read nothing until the idle timeout.
+            // The client disconnected, or read nothing until the idle timeout.
         } catch (InterruptedException stopped) {
             Thread.currentThread().interrupt();
         } finally {
@@ -127,7 +124,7 @@ public final class EventStreams implements AutoCloseable {
         }
     }
 
-    /** The subscriptions of one reader. DNS and connection events are frequent, so they are opt-in. */
+    /** The subscriptions of one client. DNS and connection events are frequent, so the client must ask for them. */
     private final class Sources implements AutoCloseable {
 
         private final Subscription<Notice> notices = node.notices().apply(QUEUE_SIZE);
@@ -135,7 +132,7 @@ public final class EventStreams implements AutoCloseable {
         private final Subscription<NameStatus> names;
         private final Subscription<Sourced<FlowEvent>> flows;
 
-        /** Notices that wait for earlier route events, so that a weight change is sent after its cause. */
+        /** Events held back until earlier route events are sent, so that a weight change follows its cause. */
         private final List<Notice> held = new ArrayList<>();
 
         Sources(Set<String> kinds) {
@@ -152,7 +149,7 @@ public final class EventStreams implements AutoCloseable {
             backlogs.add(routes);
         }
 
-        /** The next batch of events. Waits a while if there are none. */
+        /** Returns the next batch of events. If there are none, waits for up to one polling interval. */
         List<EventView> next() throws InterruptedException {
             List<EventView> views = new ArrayList<>();
             if (held.isEmpty() && routes.isEmpty()) {
@@ -207,13 +204,12 @@ public final class EventStreams implements AutoCloseable {
         }
     }
 
-    /** Returns a condition that is true until all readers are next disconnected. */
+    /** Returns a condition that stays true until the next call of {@link #disconnectAll} or {@link #close}. */
     BooleanSupplier admitted() {
         int before = disconnections.get();
         return () -> !closed && disconnections.get() == before;
     }
 
-    /** Formats one server-sent event. */
     static String event(String name, Object view) {
         return "event: " + name + "\ndata: " + new String(ApiJson.bytes(view), StandardCharsets.UTF_8) + "\n\n";
     }
@@ -223,12 +219,12 @@ public final class EventStreams implements AutoCloseable {
         out.flush();
     }
 
-    /** Disconnects all readers. Called when API keys change, because readers authenticate only on connecting. */
+    /** Disconnects all clients. Called when API keys change, because a stream is authenticated only at its start. */
     public void disconnectAll() {
         disconnections.incrementAndGet();
     }
 
-    /** Disconnects all readers permanently. */
+    /** Ends all event streams, including any that are opened later. */
     @Override
     public void close() {
         closed = true;

@@ -33,7 +33,7 @@ final class Fields {
         return left.containsKey(name);
     }
 
-    /** Reads a required boolean. Returns false after an error. */
+    /** Reads a required boolean. If it is missing or invalid, records an error and returns false. */
     boolean flag(String name) {
         if (take(name).orElse("") instanceof Boolean flag) {
             return flag;
@@ -52,7 +52,7 @@ final class Fields {
         return Optional.empty();
     }
 
-    /** Reads a required string. Returns "" after an error. */
+    /** Reads a required string. If it is missing or invalid, records an error and returns "". */
     String requiredText(String name, String allowed) {
         if (!left.containsKey(name)) {
             known.add(name);
@@ -62,7 +62,7 @@ final class Fields {
         return text(name, allowed).orElse("");
     }
 
-    /** Reads one of the given words. Returns the first word after an error. */
+    /** Reads one of the given words. For any other value, records an error and returns the first word. */
     String oneOf(String name, List<String> words) {
         String allowed = "write one of " + String.join(", ", words);
         String word = requiredText(name, allowed);
@@ -98,7 +98,7 @@ final class Fields {
         return Optional.of(number);
     }
 
-    /** Reads a required integer. Returns {@code min} after an error. */
+    /** Reads a required integer. If it is missing or invalid, records an error and returns {@code min}. */
     int requiredWhole(String name, int min, int max) {
         if (!left.containsKey(name)) {
             wrong.add(new Detail(name, "is missing; write a whole number, " + min + " to " + max));

@@ -5,7 +5,6 @@ import io.weir.admin.views.Views;
 import io.weir.admin.views.Views.InterfaceView;
 import java.util.List;
 
-/** Routes that list, attach and detach interfaces. */
 record InterfaceRoutes(ManagedNode node) {
 
     /** @param interfaces the interface names; at least one */

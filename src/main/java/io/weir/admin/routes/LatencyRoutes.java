@@ -8,7 +8,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.TreeMap;
 
-/** Latencies of targets and durations of their connections. */
 record LatencyRoutes(ManagedNode node) {
 
     private static final double MICROS_PER_MS = 1e3;

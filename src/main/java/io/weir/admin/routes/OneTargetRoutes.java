@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
-/** Routes that change one target of a proxy's default group. Each change creates a revision based on the newest one. */
+/** HTTP routes that change one target of a proxy's default group, each as a new configuration revision. */
 record OneTargetRoutes(ManagedNode node) {
 
     private static final String PATH = "proxies/{name}/targets/{target}";
@@ -126,8 +126,8 @@ record OneTargetRoutes(ManagedNode node) {
     }
 
     /**
-     * Normalizes a target's text, so that a target is found by any spelling that could add it. Otherwise a caller could
-     * wrongly conclude that it is gone. The port "any" is omitted, as in the file.
+     * Normalizes a target's address, so that different spellings of it match. Otherwise a lookup could wrongly report
+     * that the target does not exist. The port "any" is dropped, as in the configuration file.
      */
     private String canonical(String text, Proxy proxy) {
         try {

@@ -8,7 +8,7 @@ import io.weir.model.IpAddress;
 import java.util.List;
 import java.util.Optional;
 
-/** Routes for the client-to-server entries of stored persistence. */
+/** HTTP routes for the session persistence table, which maps clients to servers. */
 public record PersistenceRoutes(ManagedNode node) {
     private static final int LISTED = 1000;
     private static final int MOST_LISTED = 100_000;

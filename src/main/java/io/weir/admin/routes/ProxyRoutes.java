@@ -18,7 +18,6 @@ import io.weir.model.Target;
 import java.util.List;
 import java.util.Optional;
 
-/** Routes that list, add, change and remove proxies. */
 record ProxyRoutes(ManagedNode node) {
 
     List<Route> routes() {
@@ -51,7 +50,7 @@ record ProxyRoutes(ManagedNode node) {
     }
 
     /**
-     * @param commands shell commands to run as root on the server
+     * @param commands shell commands that prepare a backend server for this proxy, to be run there as root
      * @param unit a systemd unit that runs the commands at each boot
      */
     record BackendView(String unitName, String unit, List<String> commands) {}
@@ -108,8 +107,8 @@ record ProxyRoutes(ManagedNode node) {
     /**
      * Parses the targets in the request body.
      *
-     * @param replaced the number of targets that they replace
-     * @throws HttpError if they are invalid, or the heap has no room for them
+     * @param replaced the number of existing targets that the new targets replace
+     * @throws HttpError if the targets are invalid, or would not fit into the heap
      */
     static Group group(ManagedNode node, Request request, Proxy owner, int replaced) {
         Group group = ConfigParts.group(request.body(), node.settings(), owner);
@@ -120,7 +119,8 @@ record ProxyRoutes(ManagedNode node) {
     }
 
     /**
-     * Refuses an addition that would not fit into the heap. A file has a size limit, but repeated requests do not.
+     * Refuses to add proxies, routes or targets that would not fit into the heap. Without this check, repeated requests
+     * could grow the configuration without bound, whereas a configuration file has a size limit.
      *
      * @param more the additional bytes, as estimated by {@link HeapNeed}
      */

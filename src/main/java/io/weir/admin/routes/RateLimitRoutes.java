@@ -7,7 +7,6 @@ import io.weir.model.ControlPlane.RateLimits;
 import java.util.List;
 import java.util.Optional;
 
-/** Routes for the rate limits of new connections. */
 record RateLimitRoutes(ManagedNode node) {
 
     /**

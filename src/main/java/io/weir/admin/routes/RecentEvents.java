@@ -5,14 +5,14 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 
-/** The most recent events, for readers that have just connected. */
+/** Keeps the most recent events, so that a client that has just connected can show them. */
 final class RecentEvents {
 
     private static final int KEPT = 100;
 
     /**
-     * The number of route events kept. It is a separate limit, because one reload can change thousands of routes and
-     * would evict all other events.
+     * The number of route change events kept. They have their own limit, because one reload can change thousands of
+     * routes and would otherwise evict all other events.
      */
     private static final int KEPT_ROUTES = 20;
 

@@ -20,19 +20,19 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** A request as handlers see it. It holds its heap reservations until it is closed. */
+/** An HTTP request as handlers see it. The heap reserved for the request is released when it is closed. */
 public final class Request implements AutoCloseable {
 
     /** The body size limit, which is enough for ten thousand proxies with one route each. */
     public static final int MAX_BODY = 4 << 20;
 
     /**
-     * The body size limit for a revision, which has up to 16 MiB plus JSON escapes. It is lower on a small heap,
-     * because parsing needs several times the body's size.
+     * The size limit for a body with a configuration text, which has up to 16 MiB plus JSON escapes. The limit is lower
+     * on a small heap, because parsing needs several times the body's size.
      */
     static final int MAX_REVISION_BODY = Math.clamp(Heap.LIMIT / 16, MAX_BODY, 24 << 20);
 
-    /** Bodies up to this size reserve no heap, so that a drain request does not wait behind large uploads. */
+    /** Bodies up to this size skip the heap reservation, so that a small request never waits behind large uploads. */
     private static final int SMALL_BODY = 4 << 10;
 
     private static final String RIGHTS = "rights";
@@ -47,20 +47,12 @@ public final class Request implements AutoCloseable {
         this.admission = admission;
     }
 
-    /**
-     * Waits until no other request is reloading.
-     *
-     * @throws HttpError on timeout
-     */
+    /** Waits until no other request is reloading the configuration. Throws {@link HttpError} on timeout. */
     void admitReload() {
         leases.add(admission.reload());
     }
 
-    /**
-     * Waits until enough heap can be reserved to list all targets.
-     *
-     * @throws HttpError on timeout
-     */
+    /** Waits until enough heap can be reserved to list all targets. Throws {@link HttpError} on timeout. */
     void admitRows() {
         leases.add(admission.rows(context.method() != HandlerType.GET && context.method() != HandlerType.HEAD));
     }
@@ -70,7 +62,7 @@ public final class Request implements AutoCloseable {
         leases.forEach(HeapShare.Lease::close);
     }
 
-    /** Records what the caller may do, for handlers. */
+    /** Stores the caller's access level in the request context, where handlers can read it. */
     public static void setRights(Context context, Access rights) {
         context.attribute(RIGHTS, rights);
     }
@@ -81,7 +73,7 @@ public final class Request implements AutoCloseable {
         return rights.compareTo(access) >= 0;
     }
 
-    /** The author of a revision: the user name that the caller claims, and its address. */
+    /** The author to record in a configuration revision: the caller's unverified user name and IP address. */
     String author() {
         return Optional.ofNullable(context.header("X-Weir-User"))
                         .filter(name -> name.matches("[!-~]{1,64}"))
@@ -89,7 +81,6 @@ public final class Request implements AutoCloseable {
                 + " from " + context.ip();
     }
 
-    /** The decoded path parameter of this name. */
     String path(String name) {
         return context.pathParam(name);
     }
@@ -161,11 +152,7 @@ public final class Request implements AutoCloseable {
         return new Fields(body(maxBytes));
     }
 
-    /**
-     * The body as a plain tree.
-     *
-     * @throws HttpError if the body is not JSON, or too large
-     */
+    /** Parses the body into maps and lists. Throws {@link HttpError} if it is not JSON, or is too large. */
     Object body() {
         return body(MAX_BODY);
     }
@@ -183,7 +170,7 @@ public final class Request implements AutoCloseable {
     }
 
     /**
-     * For routes that take no body. An empty object is allowed, because some clients always send one.
+     * Rejects a request that has a body. An empty JSON object is allowed, because some clients always send one.
      *
      * @throws HttpError if the request has any other body
      */

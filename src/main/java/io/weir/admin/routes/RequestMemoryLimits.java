@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Limits the heap used by all requests together. Each kind of request has its own budget, so that readers cannot delay
- * a change. To avoid deadlock, a request reserves from the budgets in the order of the methods below.
+ * Limits the heap used by all requests together. Each kind of request has its own budget, so that read requests cannot
+ * delay write requests. To avoid deadlock, a request must call the methods below in the order of their declaration.
  */
 public final class RequestMemoryLimits {
 
-    /** How long a request waits for heap. This is longer than a reload of the largest configuration. */
+    /** How long a request waits for free heap. It exceeds the time needed to reload the largest configuration. */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     /** The maximum heap needed for one byte of JSON, once it is parsed into a tree and a configuration. */
@@ -42,7 +42,11 @@ public final class RequestMemoryLimits {
         return take(reloads, Heap.LIMIT, "reloads");
     }
 
-    /** @param afterChange whether the rows are the response to a change */
+    /**
+     * Reserves heap for listing all targets.
+     *
+     * @param afterChange whether the list is the response to a write request, which has a separate budget
+     */
     HeapShare.Lease rows(boolean afterChange) {
         long rows = snapshots.get().proxies().stream()
                 .flatMap(Snapshot.ProxyStatus::groups)

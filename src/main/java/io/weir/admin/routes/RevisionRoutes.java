@@ -26,16 +26,16 @@ public record RevisionRoutes(ManagedNode node) {
     private static final int LONGEST_CONFIRM_SEC = 86_400;
 
     /**
-     * @param state {@code running}, {@code refused}, {@code earlier}, or after a network partition {@code lost} and
-     *     later {@code aside}
+     * @param state {@code running}, {@code refused} or {@code earlier}. A revision that lost a conflict after a network
+     *     partition is {@code lost}, and becomes {@code aside} once the conflict is settled.
      */
     public record RevisionView(
             int number, String id, String parent, String author, String node, long timeMs, String note, String state) {}
 
-    /** @param confirmSec seconds until the newest revision is rolled back unless it is confirmed */
+    /** @param confirmSec the seconds left to confirm the newest revision before it is rolled back automatically */
     public record HistoryView(List<RevisionView> revisions, Optional<Long> confirmSec) {}
 
-    /** @param lists the content of the client lists as comment lines, which a backup appends to the text */
+    /** @param lists the files of allowed and denied client addresses as EDN comments, for inclusion in a backup */
     public record RevisionTextView(String id, String text, String lists) {}
 
     public record RevisionResultView(
@@ -47,9 +47,9 @@ public record RevisionRoutes(ManagedNode node) {
             List<String> effects) {}
 
     /**
-     * @param peers the differences from this node to each peer that reports its configuration
-     * @param unknown the other live peers, which run earlier versions
-     * @param unsaved the differences from the running configuration to this node's file
+     * @param peers the configuration differences between this node and each peer, by peer name
+     * @param unknown the live peers that are too old to report their configuration
+     * @param unsaved the differences between the running configuration and this node's configuration file
      */
     public record DifferencesView(
             Map<String, List<ChangeView>> peers, List<String> unknown, List<ChangeView> unsaved) {}
@@ -174,9 +174,12 @@ public record RevisionRoutes(ManagedNode node) {
                 peers, unknown, views(node.configurations().toFile().orElse(List.of())));
     }
 
-    /** Requires an API key, because otherwise every user of the host could obtain the keyring. */
+    /**
+     * Invites a new node to the cluster. An API key must be configured, because otherwise any user of this host could
+     * use an invitation to obtain the cluster's keys.
+     */
     private RouteResponse invite() {
-        of(node); // throws unless revisions are on; only then may the API key reveal the cluster's keys
+        of(node); // throws unless revisions are enabled; without them, the API must not reveal cluster keys
         AdminApi api = node.settings().control().adminApi();
         if (api.apiKey().isEmpty() && api.apiKeyFile().isEmpty()) {
             throw new HttpError(

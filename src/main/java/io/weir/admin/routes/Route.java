@@ -40,7 +40,7 @@ public record Route(
     public enum Access {
         ANYONE,
         READ,
-        /** Allows reading data that identifies clients. */
+        /** Allows reading data that identifies clients, such as their IP addresses. */
         CLIENTS,
         WRITE
     }
@@ -50,10 +50,7 @@ public record Route(
         RouteResponse answer(Request request);
     }
 
-    /**
-     * @param in {@code path} or {@code query}
-     * @param shape the type of its value
-     */
+    /** @param in where the parameter appears: {@code path} or {@code query} */
     public record Parameter(String name, String in, String meaning, Shape shape) {}
 
     public static final String API = "/api/v1/";
@@ -87,7 +84,7 @@ public record Route(
                 request -> RouteResponse.done(""));
     }
 
-    /** Declares the path parameters that many routes share. Others are declared by {@link #with}. */
+    /** Describes the path parameters that many routes share. A route adds its other parameters with {@link #with}. */
     private static List<Parameter> commonParameters(String path) {
         return Stream.of(
                         Map.entry("proxies/{name}", "the proxy's name"),
@@ -159,7 +156,7 @@ public record Route(
         return new Route(method, path, summary, access, parameters, request, status, response, other);
     }
 
-    /** The path in Javalin's syntax. A source prefix may span two segments if its slash is not encoded. */
+    /** The path in Javalin's syntax. There, {@code <source>} also matches the slash of a prefix like 10.0.0.0/8. */
     public String pattern() {
         return path.replace("{source}", "<source>");
     }

@@ -9,14 +9,14 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * The route changes that one event reader has not received yet. One configuration step, such as a reload, can change
- * thousands of routes. All readers share that step's list, and each takes a few changes at a time.
+ * The route changes that one event stream client has not received yet. One operation, such as a reload, can change
+ * thousands of routes. All clients share that operation's list of changes, and each takes a few at a time.
  */
 final class RouteBacklog implements AutoCloseable {
 
     /**
-     * A reader's backlog is dropped if it has more changes than this when the next step arrives. Otherwise it would
-     * keep old configurations in the heap.
+     * The maximum number of unsent changes. A larger backlog is dropped when more changes arrive, because it keeps old
+     * configurations from being garbage collected.
      */
     static final int MAX_BEHIND = 32_768;
 
@@ -25,12 +25,15 @@ final class RouteBacklog implements AutoCloseable {
     private int waiting;
     private boolean overflowed;
 
-    /** @param subscription delivers the steps, none of which is empty */
+    /** @param subscription delivers a non-empty list of route changes for each operation, such as a reload */
     RouteBacklog(Subscription<List<RouteChange>> subscription) {
         this.subscription = subscription;
     }
 
-    /** Queues new steps. A second thread must call this too, because the reader's thread can be blocked in a write. */
+    /**
+     * Moves new route changes from the subscription to the backlog. A background thread must call this as well, because
+     * the client's own thread may be blocked in a socket write.
+     */
     synchronized void collect() {
         for (List<RouteChange> step : subscription.take(Integer.MAX_VALUE)) {
             if (waiting > MAX_BEHIND) {

@@ -7,8 +7,8 @@ import java.util.Optional;
 /**
  * The response of a handler.
  *
- * @param body a view, or a {@link Stream}
- * @param subject what the request changed, for the log, if the path does not show it
+ * @param body a record to send as JSON, or a {@link Stream}
+ * @param subject a description of the change for the log; empty if the request's path already describes it
  */
 public record RouteResponse(int status, Object body, Map<String, String> headers, Optional<String> subject) {
 
@@ -26,7 +26,6 @@ public record RouteResponse(int status, Object body, Map<String, String> headers
         return new RouteResponse(status, body, headers, Optional.of(what));
     }
 
-    /** @param location path of the created resource */
     static RouteResponse created(Object body, String location) {
         return new RouteResponse(201, body, Map.of("Location", location), Optional.of("created " + location));
     }

@@ -12,7 +12,6 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** All routes. */
 public record RouteTable(List<Route> routes) {
 
     /** Sorts routes with fewer parameters first: {@code connections/count} before {@code connections/{id}}. */
@@ -52,8 +51,8 @@ public record RouteTable(List<Route> routes) {
     }
 
     /**
-     * Wraps a route that makes changes. It records the author for a possible revision, and converts configuration
-     * errors to HTTP errors.
+     * Wraps the handler of a route that makes changes. The wrapper records the caller as the author of any new
+     * configuration revision, and converts configuration errors to HTTP errors.
      */
     private static Route authored(Route route) {
         return route.by(request -> Author.as(
@@ -67,7 +66,7 @@ public record RouteTable(List<Route> routes) {
         return at(path).filter(route -> route.method().name().equals(wanted)).findFirst();
     }
 
-    /** The methods of a path; empty if there is no such path. */
+    /** The HTTP methods that a path supports; empty if there is no such path. */
     public Set<String> methods(String path) {
         Set<String> methods =
                 at(path).map(route -> route.method().name()).collect(Collectors.toCollection(TreeSet::new));

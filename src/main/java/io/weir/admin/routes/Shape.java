@@ -2,7 +2,7 @@ package io.weir.admin.routes;
 
 import java.lang.reflect.Type;
 
-/** The type of a body or a parameter. */
+/** The type of a request body, response body or parameter, as described in the OpenAPI document. */
 public sealed interface Shape {
 
     /** A Java type, as Jackson serializes it. */
@@ -13,13 +13,13 @@ public sealed interface Shape {
 
     record ListOf(Shape item) implements Shape {}
 
-    /** An object whose keys are names. */
+    /** A JSON object with arbitrary keys, whose values all have the given type. */
     record MapOf(Shape value) implements Shape {}
 
     /** Server-sent events whose data has the given shape. */
     record Events(Shape data) implements Shape {}
 
-    /** Any object. */
+    /** A JSON object with any content. */
     record Anything() implements Shape {}
 
     static Shape of(Type type) {

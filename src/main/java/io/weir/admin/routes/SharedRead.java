@@ -20,8 +20,8 @@ final class SharedRead<T> {
     private record Reading<T>(T value, long at) {}
 
     /**
-     * @param oldest the maximum age of a result
-     * @param clock the time in nanoseconds
+     * @param oldest the maximum age of a cached result
+     * @param clock supplies the time in nanoseconds
      */
     SharedRead(Supplier<T> source, Duration oldest, LongSupplier clock) {
         this.source = source;

@@ -13,7 +13,7 @@ import io.weir.model.Proxy;
 import io.weir.model.SniRoute;
 import java.util.List;
 
-/** The SNI routes of a proxy. */
+/** HTTP routes that manage a proxy's SNI routes, which select targets by TLS server name. */
 record SniRouteRoutes(ManagedNode node) {
 
     private static final String ALL = "proxies/{name}/sni-routes";
@@ -88,7 +88,7 @@ record SniRouteRoutes(ManagedNode node) {
         return ConfigParts.sniRoute(request.body(), node.settings(), owner);
     }
 
-    /** The route that the path names. */
+    /** Finds the SNI route that the request's URL refers to. */
     private SniRouteView addressed(Request request) {
         return find(proxy(request).name(), ConfigCodec.sniHostname(request.path("hostname")));
     }

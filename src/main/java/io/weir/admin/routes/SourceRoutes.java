@@ -16,7 +16,7 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** The source routes of a proxy. */
+/** HTTP routes that manage a proxy's source routes, which select targets by client address. */
 record SourceRoutes(ManagedNode node) {
 
     List<Route> routes() {
@@ -59,7 +59,6 @@ record SourceRoutes(ManagedNode node) {
         return RouteResponse.created(find(proxy, route.source()), path);
     }
 
-    /** Percent-encodes one path segment. */
     static String encoded(String text) {
         return URLEncoder.encode(text, StandardCharsets.UTF_8);
     }

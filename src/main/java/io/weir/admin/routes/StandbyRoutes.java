@@ -7,10 +7,13 @@ import java.util.List;
 /** Routes that put the node into standby and back into service. */
 record StandbyRoutes(ManagedNode node) {
 
-    /** @param standby whether the node takes no VIP */
+    /** @param standby whether the node is out of service, which means that it holds no VIP */
     record StandbyView(boolean standby) {}
 
-    /** Warns about full NAT under BGP: each node has its own source addresses, which cannot move to a peer. */
+    /**
+     * Returns a warning if the node uses both BGP and full NAT. Its connections then cannot move to a peer, because
+     * backends send their replies to this node's own source addresses.
+     */
     private String fullNatWarning() {
         return node.bgp().get().vips().isEmpty() || node.sources().get().isEmpty()
                 ? ""

@@ -23,13 +23,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Liveness, readiness and status of the node. */
 public final class StatusRoutes {
 
     /** How long packet counters are cached, because reading all of them from the kernel is expensive. */
     private static final Duration OLDEST_VERDICTS = Duration.ofMillis(100);
 
-    /** How long host settings that block traffic are cached, because finding them lists all firewall rules. */
+    /** How long to cache the host settings that block traffic. Finding them is slow: it reads all firewall rules. */
     private static final Duration OLDEST_OBSTACLES = Duration.ofSeconds(30);
 
     private final ManagedNode node;
@@ -49,14 +48,10 @@ public final class StatusRoutes {
         this.sources = new SharedRead<>(node.sources(), OLDEST_VERDICTS, System::nanoTime);
     }
 
-    /**
-     * The rights of a caller that has at least read access.
-     *
-     * @param change whether the caller may make changes
-     */
+    /** @param change whether the caller may make changes, or may only read */
     record AccessView(boolean change) {}
 
-    /** @param status {@code ok} */
+    /** @param status always {@code ok} */
     record AliveView(String status) {}
 
     /** @param why the reason if the node is not ready; else empty */
@@ -70,7 +65,7 @@ public final class StatusRoutes {
      * @param attachedInterfaces the interfaces that the data path is attached to
      * @param proxies the number of proxies
      * @param targets the number of target addresses of all proxies
-     * @param lastError the last error that persists
+     * @param lastError the last error, if it has not been resolved yet
      * @param errors the number of errors since the start
      * @param verdicts nonzero counts of packets that were not forwarded normally; at most 100 ms old
      * @param hellos nonzero counts of TLS hellos by outcome; at most 100 ms old
@@ -80,7 +75,7 @@ public final class StatusRoutes {
      * @param sources the source addresses that targets see instead of the clients'
      * @param obstacles host settings that block traffic, and how to fix them; at most 30 s old
      * @param outages the current problems
-     * @param events the readers of {@code GET events}
+     * @param events counts of the clients of {@code GET events}
      */
     public record StatusView(
             boolean running,
@@ -107,8 +102,10 @@ public final class StatusRoutes {
             StreamsView events) {}
 
     /**
-     * @param kind the kind, as in {@code lb_outages}
-     * @param subject distinguishes problems of the same kind; may be empty
+     * An ongoing problem of the node.
+     *
+     * @param kind the kind of problem, named as in the metric {@code lb_outages}
+     * @param subject what is affected, to distinguish problems of the same kind; may be empty
      * @param message what is wrong, and what to do
      * @param sinceMs how long the problem has lasted
      */
@@ -126,6 +123,8 @@ public final class StatusRoutes {
     }
 
     /**
+     * The source address that a proxy uses towards its targets.
+     *
      * @param address the source address; null for targets without a route
      * @param targets the number of targets that see this address
      * @param why how the address was chosen
@@ -141,7 +140,7 @@ public final class StatusRoutes {
         }
     }
 
-    /** @param outcome as in {@code lb_tls_hellos_total} */
+    /** @param outcome the result of reading a TLS ClientHello, named as in the metric {@code lb_tls_hellos_total} */
     public record HelloView(String proxyName, String outcome, long connections) {}
 
     /**
@@ -234,7 +233,10 @@ public final class StatusRoutes {
                 events.view());
     }
 
-    /** Adds disabled IP forwarding to the cached obstacles. It is taken from the outages, which are more current. */
+    /**
+     * Lists the host settings that block traffic. Most come from a cache, but disabled IP forwarding is taken from the
+     * node's current problems, which are more up to date.
+     */
     private List<String> obstacles(List<Ongoing> outages) {
         Stream<String> forwarding = outages.stream()
                 .map(Ongoing::outage)
@@ -243,7 +245,7 @@ public final class StatusRoutes {
         return Stream.concat(forwarding, obstacles.get().stream()).toList();
     }
 
-    /** Reads /proc, because InetAddress.getLocalHost() would query DNS. */
+    /** Reads the host name from /proc, because InetAddress.getLocalHost() would query DNS. */
     private static String hostName() {
         try {
             return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();

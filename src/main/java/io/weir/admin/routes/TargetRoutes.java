@@ -25,7 +25,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** Health, drains and circuits of targets. */
+/** HTTP routes for the health, drains and circuit breakers of targets. */
 record TargetRoutes(ManagedNode node) {
 
     static final String TARGET = "address and port, as in 10.0.0.1:8080 or [2001:db8::1]:8080";
@@ -182,7 +182,7 @@ record TargetRoutes(ManagedNode node) {
         return targets.size() == 1 ? targets.getFirst().toString() : text;
     }
 
-    /** Finds one target by address and port, or all targets with this host or name. */
+    /** Finds the targets that the text names: one for ADDRESS:PORT, or all that match a host or a target name. */
     private List<Endpoint> targets(String text, Optional<String> proxy) {
         List<Endpoint> called = TargetName.of(text)
                 .map(name -> node.operations().status().targetsCalled(name.text(), proxy))
@@ -199,8 +199,8 @@ record TargetRoutes(ManagedNode node) {
     }
 
     /**
-     * Applies the change to each target. Targets that are already in the requested state are skipped, unless all of
-     * them are.
+     * Applies the change to each target. Targets that are already in the requested state are skipped. If that is true
+     * of all targets, the request fails.
      */
     private static void forAny(List<Endpoint> targets, Consumer<Endpoint> change) {
         List<RefusedException> refusals = new ArrayList<>();

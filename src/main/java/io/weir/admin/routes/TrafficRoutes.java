@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Traffic of targets. Each answer reads all counters, so only one request is handled at a time. */
+/** HTTP routes for traffic counters. Each request reads all counters, so only one is handled at a time. */
 public record TrafficRoutes(ManagedNode node) {
 
     /**
@@ -39,8 +39,8 @@ public record TrafficRoutes(ManagedNode node) {
     public record TargetTrafficView(String proxyName, String targetId, long opened, VolumeView volume) {}
 
     /**
-     * @param targetId null for connections that got no target
-     * @param failure as in {@code lb_failed_connections_total}
+     * @param targetId the target's address and port; null for connections that failed before a target was chosen
+     * @param failure the kind of failure, named as in the metric {@code lb_failed_connections_total}
      */
     public record FailureView(
             String proxyName, Optional<String> targetId, String failure, long connections, String meaning) {

@@ -30,12 +30,14 @@ final class AdminListener {
 
     private static final int CONNECTIONS = 256;
 
-    /** The socket's send buffer. It is small, so that a stalled event reader is detected soon. */
+    /**
+     * The socket's send buffer size. It is small, so that an event stream client that stops reading is noticed soon.
+     */
     private static final int SEND_BUFFER = 64 << 10;
 
     private static final Duration IDLE = Duration.ofSeconds(30);
 
-    /** The idle timeout when all connections are in use. */
+    /** The shorter idle timeout that applies while the server is at its connection limit. */
     private static final Duration IDLE_AT_LIMIT = Duration.ofSeconds(1);
 
     private final HttpListener listener;
@@ -78,11 +80,11 @@ final class AdminListener {
         http.setSendDateHeader(true);
 
         if (tls.isPresent()) {
-            // Do not let Jetty answer 400 if the certificate does not match the requested name: the client checks that.
+            // Turn off Jetty's SNI host check, which answers 400. Matching the certificate's name is the client's job.
             http.addCustomizer(new SecureRequestCustomizer(false));
         }
-        // Allow what Jetty refuses by default: encoded slashes (the source 10.0.0.0%2F8), encoded percent signs (the
-        // target [fe80::1%25eth0]:80), and brackets that are not encoded.
+        // Jetty rejects these in a path by default, but the API needs them: encoded slashes (10.0.0.0%2F8), encoded
+        // percent signs ([fe80::1%25eth0]:80), and unencoded brackets.
         http.setUriCompliance(UriCompliance.DEFAULT.with(
                 "sources have slashes, zones have percent signs, IPv6 targets have brackets",
                 UriCompliance.Violation.AMBIGUOUS_PATH_SEPARATOR,
@@ -94,7 +96,7 @@ final class AdminListener {
         return connector;
     }
 
-    /** Formats Jetty's own errors, which occur before a route is called, like those of the API. */
+    /** Sends Jetty's own errors, such as for a malformed request, in the JSON error format of the API. */
     private static boolean error(org.eclipse.jetty.server.Request request, Response response, Callback callback) {
         int status = response.getStatus();
         HttpError refusal = new HttpError(
@@ -118,7 +120,7 @@ final class AdminListener {
         return (tls.isPresent() ? "https://" : "http://") + listener.bind().beforePort() + ":" + port;
     }
 
-    /** Uses another certificate for new connections. */
+    /** Replaces the TLS certificate. Existing connections are not affected. */
     void use(SSLContext context) {
         tls.ifPresent(factory -> {
             try {

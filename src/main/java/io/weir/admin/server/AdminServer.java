@@ -32,7 +32,6 @@ import javax.net.ssl.SSLContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The running admin API. */
 public final class AdminServer implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(AdminServer.class);
@@ -56,11 +55,7 @@ public final class AdminServer implements AutoCloseable {
         });
     }
 
-    /**
-     * Starts to listen.
-     *
-     * @throws IllegalStateException if a key or TLS file is invalid, or the address cannot be bound
-     */
+    /** @throws IllegalStateException if a key or TLS file is invalid, or the address cannot be bound */
     public static AdminServer start(AdminApi settings, ManagedNode node) {
         AdminServer admin = new AdminServer(settings, node);
         admin.listener.start(admin.server);
@@ -69,7 +64,7 @@ public final class AdminServer implements AutoCloseable {
         return admin;
     }
 
-    /** Initializes the library classes in advance, which otherwise takes most of the time of {@link #start}. */
+    /** Initializes the Javalin and Jackson classes in advance. Otherwise that takes most of {@link #start}'s time. */
     public static void loadClasses() {
         Javalin.create();
         ApiJson.bytes(Map.of());
@@ -102,12 +97,12 @@ public final class AdminServer implements AutoCloseable {
         return found.stream().distinct().toList();
     }
 
-    /** Like {@link #requireFiles}, for the key files only. */
+    /** Checks the API key files, and throws if one is invalid. */
     public static void requireKeys(AdminApi settings) {
         ApiKeys.of(settings);
     }
 
-    /** Like {@link #requireFiles}, for the TLS files only. */
+    /** Checks the TLS certificate and key files, and throws if one is invalid. */
     public static void requireCertificate(AdminApi settings) {
         settings.tls().ifPresent(TlsFiles::context);
     }
@@ -181,7 +176,7 @@ public final class AdminServer implements AutoCloseable {
     }
 
     /**
-     * Reads the key and TLS files of the given settings. The address, and whether TLS is used, cannot change.
+     * Prepares a reload by reading the new key and TLS files. A reload cannot change the address or turn TLS on or off.
      *
      * @return an action that applies the new keys and certificate
      * @throws IllegalStateException if a file is invalid
@@ -202,7 +197,7 @@ public final class AdminServer implements AutoCloseable {
         events.close();
         try {
             server.stop();
-        } catch (JavalinException late) { // the server has stopped anyway
+        } catch (JavalinException late) { // safe to ignore, because the server has stopped despite the exception
             LOG.debug("requests were aborted because the admin API stopped", late);
         }
     }

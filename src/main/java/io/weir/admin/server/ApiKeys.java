@@ -36,11 +36,7 @@ final class ApiKeys {
         this.readOnly = readOnly.map(ApiKeys::digest).orElse(new byte[0]);
     }
 
-    /**
-     * Reads the files.
-     *
-     * @throws IllegalStateException if a file is invalid, with its path and the reason
-     */
+    /** @throws IllegalStateException if a key file is invalid; the message has its path and the reason */
     static ApiKeys of(AdminApi settings) {
         Optional<String> full = settings.apiKey().or(() -> settings.apiKeyFile().map(ApiKeys::read));
         Optional<String> readOnly = settings.readOnlyKeyFile().map(ApiKeys::read);
@@ -62,7 +58,7 @@ final class ApiKeys {
                 throw new UnusableFileException(what + " holds no key: " + ALLOWED);
             }
             return text;
-        } catch (NoSuchFileException missing) { // no cause is attached, because it would contain the file name
+        } catch (NoSuchFileException missing) { // the cause is dropped: the file name in it may be a misplaced key
             throw new IllegalStateException(what + " does not exist: create it, " + ALLOWED);
         } catch (AccessDeniedException e) {
             throw new IllegalStateException(what + " " + KeyFile.NOT_READABLE, e);
@@ -71,7 +67,7 @@ final class ApiKeys {
         }
     }
 
-    /** Whether no key is needed. */
+    /** Whether no API key is configured. */
     boolean none() {
         return full.length == 0 && readOnly.length == 0;
     }

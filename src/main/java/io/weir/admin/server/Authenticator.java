@@ -15,9 +15,9 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Decides who may call the API. If no key is configured, only this host may. Binding to a loopback address does not
- * ensure that, because with {@code route_localnet} neighbors can reach it too. Foreign web pages must not reach the API
- * through the operator's browser either, whether from their own origin or by DNS rebinding.
+ * Decides who may call the API. If no key is configured, only callers on this host are allowed. Binding to a loopback
+ * address is not enough for that, because with {@code route_localnet} other hosts on the LAN can reach it. This class
+ * also blocks foreign web pages in the operator's browser, both cross-origin and by DNS rebinding.
  */
 final class Authenticator {
 
@@ -44,11 +44,7 @@ final class Authenticator {
         this.refused = refused;
     }
 
-    /**
-     * Replaces the access settings, starting with the next request.
-     *
-     * @return whether the keys have changed
-     */
+    /** Replaces the access settings, starting with the next request. Returns whether the API keys have changed. */
     boolean use(Terms other) {
         boolean keysChanged = !other.keys().isSameAs(terms.keys());
         terms = other;
@@ -85,7 +81,7 @@ final class Authenticator {
                 .orElseThrow(() -> unauthorized(
                         Reason.NO_KEY, caller, "send a key: X-API-Key: KEY, or Authorization: Bearer KEY"));
         Grant grant = guesses.grant(caller.address(), key, keys, System.nanoTime())
-                // Throttle local callers instead, so that a local user cannot lock the operator out.
+                // Callers on this host are only slowed down, so that a local user cannot lock out the operator.
                 .or(() -> Optional.of(caller.address()).filter(isOwn).map(_ -> guesses.grantThrottled(key, keys)))
                 .orElseThrow(() -> {
                     refused.add(Reason.TOO_MANY_WRONG_KEYS, caller.address());
@@ -160,12 +156,12 @@ final class Authenticator {
         }
     }
 
-    /** Whether the settings let a page of this origin read responses. */
+    /** Whether the CORS settings let a web page from this origin read responses. */
     boolean isAllowed(String origin) {
         return isNamed(origin) || origins().contains(ANY_ORIGIN);
     }
 
-    /** Whether a page of this origin may make changes. It still needs the key, if one is configured. */
+    /** Whether a web page from this origin may make changes. The page still needs the API key, if there is one. */
     boolean mayChange(String origin) {
         return isNamed(origin)
                 || origins().contains(ANY_ORIGIN) && !terms.keys().none();

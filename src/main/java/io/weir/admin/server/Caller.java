@@ -10,9 +10,7 @@ import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 /**
  * The sender of a request.
  *
- * @param address the socket's remote address. Headers such as X-Forwarded-For are ignored, because anyone can forge
- *     them.
- * @param headers the request's headers
+ * @param address the socket's remote address. X-Forwarded-For is ignored, because anyone can forge it.
  */
 record Caller(IpAddress address, Function<String, Optional<String>> headers) {
 
@@ -29,7 +27,6 @@ record Caller(IpAddress address, Function<String, Optional<String>> headers) {
         return headers.apply(name);
     }
 
-    /** The API key that the caller sent. */
     Optional<String> key() {
         return header("X-API-Key")
                 .or(() -> header("Authorization")

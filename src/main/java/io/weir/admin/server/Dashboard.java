@@ -58,7 +58,7 @@ final class Dashboard {
             "css", "text/css; charset=utf-8",
             "js", "text/javascript; charset=utf-8");
 
-    /** The page may run only its own files, connect only to its own node, and never use text as HTML. */
+    /** Security headers. The page may load only its own files, connect only to this node, and never inject HTML. */
     private static final Map<String, String> HEADERS = Map.of(
             "Content-Security-Policy",
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none';"
@@ -78,8 +78,8 @@ final class Dashboard {
             FILES.stream().map(File::read).collect(Collectors.toUnmodifiableMap(File::path, Function.identity()));
 
     /**
-     * @param path the path of its URL
-     * @param tag its ETag
+     * @param path the path of the file's URL
+     * @param tag the file's ETag
      */
     private record File(String path, String type, byte[] bytes, String tag) {
 

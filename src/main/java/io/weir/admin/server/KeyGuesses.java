@@ -13,10 +13,10 @@ import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Limits how many different wrong keys an address can try. Beyond the limit, all its keys are rejected for a while,
- * even valid ones, because otherwise guessing could continue. Other addresses are not affected. A repeated wrong key
- * counts once, so that a program with an outdated key does not lock out others at its address. IPv6 callers are grouped
- * by /64.
+ * Limits how many different wrong API keys one IP address can try. Beyond the limit, the address is locked out for a
+ * while. Even valid keys are then rejected, because otherwise the guessing could continue. Other addresses are not
+ * affected. Repeating the same wrong key counts once, so that a program with an outdated key does not lock out others
+ * at its address. IPv6 callers are grouped by /64.
  */
 final class KeyGuesses {
 
@@ -26,8 +26,8 @@ final class KeyGuesses {
     private static final int PER_SECOND = 1;
 
     /**
-     * How many of the most recent addresses are tracked. A larger number would not slow down an attacker who has more
-     * addresses.
+     * The number of caller addresses that are tracked; the least recent one is evicted. A larger table would not help
+     * against an attacker who can use even more addresses.
      */
     private static final int ADDRESSES = 4096;
 
@@ -48,7 +48,7 @@ final class KeyGuesses {
         this(KeyGuesses::sleep);
     }
 
-    /** @param pause sleeps before each throttled check */
+    /** @param pause sleeps before each rate-limited key check; tests replace it */
     KeyGuesses(Runnable pause) {
         this.pause = pause;
     }
@@ -95,8 +95,8 @@ final class KeyGuesses {
     }
 
     /**
-     * Checks the key of a local caller. Local callers are never locked out, because the operator shares that address
-     * with everyone behind a local HTTP proxy. Instead their checks are queued and limited to 100 per second in total.
+     * Checks the key of a caller on this host. Such callers are never locked out, because a local HTTP proxy gives all
+     * its users the operator's address. Instead, these checks are queued and limited to 100 per second in total.
      */
     Grant grantThrottled(String key, ApiKeys keys) {
         throttle.lock();

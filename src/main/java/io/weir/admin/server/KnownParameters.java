@@ -10,19 +10,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Rejects query parameters that the route does not declare. If a misspelled filter were ignored, a request would end
- * all connections instead of some.
+ * Rejects query parameters that the route does not declare. Otherwise a misspelled filter would be ignored, and a
+ * DELETE request would end all connections instead of the selected ones.
  */
 final class KnownParameters {
 
     private KnownParameters() {}
 
-    /**
-     * Checks the query of a request.
-     *
-     * @param query the values of each parameter
-     * @throws HttpError if a parameter is unknown, empty or repeated
-     */
+    /** @throws HttpError if a query parameter is unknown, empty or repeated */
     static void require(Route route, Map<String, List<String>> query) {
         List<String> known = route.parameters().stream()
                 .filter(parameter -> parameter.in().equals("query"))

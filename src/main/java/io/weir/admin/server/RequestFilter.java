@@ -27,7 +27,7 @@ final class RequestFilter {
 
     private final RequestRate rate = new RequestRate(REQUESTS_PER_SECOND, REQUESTS_PER_SECOND, System.nanoTime());
 
-    /** A separate limit for unauthenticated callers, so that they cannot use up the limit of the others. */
+    /** A separate rate limit for unauthenticated callers, so that they cannot starve authenticated ones. */
     private final RequestRate anonymousRate =
             new RequestRate(REQUESTS_PER_SECOND, REQUESTS_PER_SECOND, System.nanoTime());
 
@@ -49,7 +49,8 @@ final class RequestFilter {
         refuseOverride(caller);
         String method = context.req().getMethod();
         boolean isApi = context.path().startsWith("/api");
-        // Keep a trailing slash in API paths, or DELETE connections/$ID with an empty $ID would end all connections.
+        // Do not strip a trailing slash from API paths. Otherwise "DELETE connections/$ID" with an empty $ID would
+        // become "DELETE connections", which ends all connections.
         String path = isApi ? context.path() : context.path().replaceFirst("(?<=[^/])/$", "");
         if (isApi) {
             context.header("Cache-Control", "no-store");
@@ -108,7 +109,7 @@ final class RequestFilter {
         throw new HttpError(404, "unknown-path", "there is no such path; GET /api/v1/openapi.json lists them");
     }
 
-    /** CORS as in the Fetch standard. Credentials are not allowed, because the page sends the key as a header. */
+    /** Adds the CORS headers. Access-Control-Allow-Credentials is not needed, as the API key is sent in a header. */
     private void allowOrigin(Context context, Caller caller) {
         caller.header("Origin").filter(callers::isAllowed).ifPresent(origin -> {
             context.header("Access-Control-Allow-Origin", origin);

@@ -1,6 +1,6 @@
 package io.weir.admin.server;
 
-/** A token bucket for requests. */
+/** A token bucket that limits the rate of requests. */
 final class RequestRate {
 
     private final double perNano;

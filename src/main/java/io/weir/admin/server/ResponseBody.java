@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends a view as JSON. A large body is streamed, so that it is never in the heap as a whole. It is also compressed,
- * because the dashboard may poll a thousand targets every two seconds from a phone.
+ * Sends a response as JSON. A large body is streamed, so that it is never in the heap as a whole. A large body is also
+ * compressed, because a dashboard on a phone may fetch a thousand targets every two seconds.
  */
 final class ResponseBody extends OutputStream {
 
@@ -27,8 +27,8 @@ final class ResponseBody extends OutputStream {
     private static final int LARGE = 8 << 10;
 
     /**
-     * The time limit for a whole response. A client that reads single bytes never hits the idle timeout, and would keep
-     * its heap reservation.
+     * The time limit for sending a whole response. Without it, a client that reads one byte at a time would never hit
+     * the idle timeout, and would hold on to the heap that is reserved for its request.
      */
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

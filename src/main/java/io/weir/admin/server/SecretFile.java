@@ -14,7 +14,7 @@ final class SecretFile {
 
     private SecretFile() {}
 
-    /** Rejects pipes, which may block, and oversized files. */
+    /** Reads a small regular file. Pipes are rejected, because reading one may block. */
     static byte[] read(Path file) throws IOException {
         if (Files.exists(file) && !Files.isRegularFile(file)) {
             throw new FileSystemException(file.toString(), null, "it is not a regular file");

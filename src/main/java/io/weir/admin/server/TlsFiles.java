@@ -37,7 +37,7 @@ final class TlsFiles {
         PrivateKey key = key(files.key(), chain.getFirst().getPublicKey().getAlgorithm());
         requirePair(files, chain, key);
         try {
-            char[] password = new char[0]; // password of a key store that exists only in memory
+            char[] password = new char[0]; // empty, because the key store exists only in memory
             KeyStore store = KeyStore.getInstance("PKCS12");
             store.load(null, password);
             store.setKeyEntry("admin", key, password, chain.toArray(X509Certificate[]::new));

@@ -26,7 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Writes views as JSON with names in kebab-case, and reads requests as plain trees. */
+/** Writes response records as JSON with names in kebab-case, and parses requests into maps and lists. */
 public final class ApiJson {
 
     /** The nesting limit. The deepest valid configuration has eight levels. */
@@ -146,7 +146,7 @@ public final class ApiJson {
         };
     }
 
-    /** Embeds a {@link io.weir.config.ConfigTree} tree in a view, and serializes it without copying. */
+    /** Wraps a configuration from {@link io.weir.config.ConfigTree}, so that it is serialized without being copied. */
     public record Tree(Object root) implements JsonSerializable {
 
         @Override
@@ -188,7 +188,7 @@ public final class ApiJson {
         }
     }
 
-    /** A tree of {@link io.weir.config.ConfigTree} as JSON. */
+    /** Converts a configuration tree from {@link io.weir.config.ConfigTree} to JSON. */
     public static JsonNode node(Object tree) {
         return MAPPER.valueToTree(new Tree(tree));
     }

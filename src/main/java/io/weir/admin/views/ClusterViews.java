@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** The cluster as JSON. */
 public final class ClusterViews {
 
     private static final double NANOS_PER_MS = 1e6;
@@ -23,14 +22,14 @@ public final class ClusterViews {
 
     /**
      * @param status {@code running}, {@code disabled}, or {@code stood-back} if another member has the same name
-     * @param nodeId this node's id; null without a cluster, like {@code nodeName}, {@code boot} and {@code address}
+     * @param nodeId this node's id. Without a cluster, this field, nodeName, boot and address are null.
      * @param nodeName this node's display name
      * @param nodeNames the display name of each node, by id
      * @param boot an id that changes with each start
      * @param address the address at which peers reach this node
      * @param clusterSize the number of members, including this node
      * @param nodes the number of nodes in each state
-     * @param seeds the peers that are contacted first
+     * @param seeds the peers that this node contacts to join the cluster
      * @param insecure whether the node runs without keys on an address that other hosts can reach
      * @param keys the number of keys in the keyring
      * @param behind what this node must still receive before it is ready; null once it has been in sync
@@ -62,17 +61,17 @@ public final class ClusterViews {
     /**
      * The state of connection replication.
      *
-     * @param inSync whether this node has the connections and facts of all peers
+     * @param inSync whether this node has received the connections and target states of all peers
      * @param own the number of connections that this node replicates to its peers
      * @param shadows the number of connections replicated from peers
-     * @param capacity the maximum number of shadows
-     * @param shadowsByOwner the number of shadows per owning node
-     * @param unprotected own connections that no live peer has acknowledged yet
+     * @param capacity the maximum number of connections that can be replicated from peers
+     * @param shadowsByOwner the number of connections replicated from each peer
+     * @param unprotected this node's connections that no live peer has acknowledged yet
      * @param promoted connections taken over from peers since the data path was loaded
      * @param lagP50Ms the median replication delay; 0 if there was no new connection in the last minute
      * @param lagP99Ms the 99th percentile of the replication delay
-     * @param malformed dropped invalid messages
-     * @param otherVersion dropped messages from nodes of another version
+     * @param malformed the number of invalid messages that were dropped
+     * @param otherVersion the number of dropped messages from nodes of another version
      */
     public record FlowsView(
             boolean inSync,
@@ -90,12 +89,12 @@ public final class ClusterViews {
     /**
      * @param name the node's id or, if the id is generated, its host name; duplicate host names are followed by the id
      * @param state {@code alive}, {@code suspected}, {@code dead} or {@code left}
-     * @param self whether it is this node
+     * @param self whether the listed node is the node that answers the request
      * @param boot an id that changes with each start
      * @param address the address at which peers reach the node
      * @param sinceMs the time spent in the current state
-     * @param inSync whether this node has that node's facts and connections
-     * @param shadows the number of its connections that are replicated here
+     * @param inSync whether this node has received the listed node's target states and connections
+     * @param shadows the number of the listed node's connections that are replicated to this node
      */
     public record ClusterNodeView(
             String name,
@@ -108,7 +107,7 @@ public final class ClusterViews {
             long shadows) {}
 
     /**
-     * @param inSync whether this node has the facts and connections of all peers
+     * @param inSync whether this node has received the target states and connections of all peers
      * @param sync the state of connection replication
      * @param facts counters for the exchange of health, circuit and drain states
      * @param peers the state of each peer, by id
@@ -118,7 +117,7 @@ public final class ClusterViews {
     /**
      * The synchronization state of one peer.
      *
-     * @param factsDrawn whether this node has the peer's facts
+     * @param factsDrawn whether this node has received the peer's health, circuit and drain states
      * @param linked whether the replication link is up
      * @param told whether the peer has all of this node's connections
      * @param inSync whether all of the peer's connections are replicated here

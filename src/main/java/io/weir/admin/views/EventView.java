@@ -19,15 +19,15 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * One event.
+ * One event of the event stream.
  *
- * @param kind the kind for {@code ?kinds}, which is also the name of the server-sent event
+ * @param kind the name of the server-sent event, by which the query parameter {@code kinds} filters
  * @param time the time of the event (RFC 3339)
  * @param proxy the proxy's name; null if there is none or it was removed
  * @param state the new state
  * @param detail human-readable details; may be empty
  * @param route the server name or source of the changed route; null for other kinds
- * @param nodeName for {@code cluster} events, the display name of the node whose id starts the detail; otherwise null
+ * @param nodeName the display name of the node that a {@code cluster} event is about; otherwise null
  */
 public record EventView(
         String kind,
@@ -45,16 +45,16 @@ public record EventView(
     public static final String DNS = "dns";
     public static final String ROUTES = "routes";
 
-    /** The maximum number of targets named in the detail of a route event. */
+    /** The maximum number of targets that are listed by name in the description of a route change. */
     private static final int MAX_NAMED = 8;
 
-    /** Kinds that are sent by default. */
+    /** The kinds of events that a client receives unless it asks for others. */
     public static final List<String> COMMON =
             List.of("health", "circuit", "drain", "vip", "cluster", ROUTES, "weights");
 
     /**
-     * Kinds kept as recent events. Weights are left out: they follow from the other events, and can change every
-     * second.
+     * The kinds of events that are kept for clients that connect later. Weight events are left out, because they follow
+     * from the other events and can occur every second.
      */
     public static final List<String> REMEMBERED = List.of("health", "circuit", "drain", "vip", "cluster", ROUTES);
 

@@ -33,7 +33,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 
-/** Health, drains and circuits of targets as JSON. */
 public final class TargetViews {
 
     private TargetViews() {}
@@ -55,7 +54,7 @@ public final class TargetViews {
      * @param checkedByNames the display names of those nodes
      * @param reason a human-readable reason for the effective weight; the following fields are its machine-readable
      *     form
-     * @param cause why the target is excluded, or its own failure if all targets have failed; otherwise null
+     * @param cause why the target is excluded, or would be if not all targets had failed; otherwise null
      * @param openConnections the connections that count against the target's limit; null without a limit
      */
     public record TargetHealthView(
@@ -122,9 +121,12 @@ public final class TargetViews {
             List<String> uncountedPeerNames) {}
 
     /**
-     * @param errorRate 0 to 1, measured over the window while closed and over the trial while half-open
+     * The state of a target's circuit breaker.
+     *
+     * @param errorRate the error rate from 0 to 1: of recent connections while closed, of trial connections while
+     *     half-open
      * @param why the reason why the circuit opened; empty while it is closed
-     * @param sinceMs the time since it opened; null while it is closed
+     * @param sinceMs the time since the circuit opened; null while it is closed
      * @param held whether the operator opened the circuit, which then stays open until the operator closes it
      */
     public record CircuitView(
@@ -136,11 +138,7 @@ public final class TargetViews {
             Optional<Long> sinceMs,
             boolean held) {}
 
-    /**
-     * The health view of one proxy.
-     *
-     * @param health the health of all targets of the node
-     */
+    /** @param health the health of all targets of the node, not only those of this proxy */
     public static HealthView health(ProxyStatus proxy, Map<ProxyTarget, TargetHealth> health, ManagedNode node) {
         List<TargetStatus> targets = proxy.allTargets().toList();
         return new HealthView(

@@ -12,7 +12,6 @@ import io.weir.model.Settings.XdpMode;
 import java.util.List;
 import java.util.Optional;
 
-/** Proxies, routes, targets and interfaces as JSON. */
 public final class Views {
 
     private Views() {}
@@ -37,16 +36,13 @@ public final class Views {
             List<String> prefixes,
             List<TargetView> targets) {}
 
-    /**
-     * @param sniHostname the server name as clients send it
-     * @param config the route in the format that POST accepts
-     */
+    /** @param config the route's configuration, in the format that POST accepts */
     public record SniRouteView(
             String sniHostname, @ConfigShape("SniRoute") ApiJson.Tree config, List<TargetView> targets) {}
 
     /**
-     * @param config the proxy in the format that POST accepts
-     * @param targets the default targets
+     * @param config the proxy's configuration, in the format that POST accepts
+     * @param targets the targets for connections that match no route
      */
     public record ProxyView(
             String name,

@@ -2,7 +2,6 @@ package io.weir.cli.client;
 
 import static io.weir.cli.CommandFailure.refuseIf;
 
-import io.weir.cli.CommandFailure;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -14,12 +13,7 @@ public final class FileArgument {
     @Parameters(index = "0", arity = "0..1", paramLabel = "FILE", description = "Configuration file, as with -c")
     private @Nullable Path file;
 
-    /**
-     * Returns the file that either the argument or -c names.
-     *
-     * @param option the value of -c
-     * @throws CommandFailure if both are given and differ
-     */
+    /** Returns the file named by this argument or else by {@code option} (-c). Throws if they name different files. */
     public Optional<Path> or(@Nullable Path option) {
         refuseIf(
                 file != null && option != null && !file.equals(option),

@@ -75,8 +75,8 @@ public record NodeAddress(
 
     /**
      * Finds the node that uses a configuration file. Errors in the file only cause a warning, because the node is still
-     * running and operators need to reach it. A missing file is an error unless a node was started with it; otherwise a
-     * typo could select another node.
+     * running and operators need to reach it. A missing file is an error, unless a node was started with that path.
+     * This keeps a mistyped path from selecting another node.
      */
     public static Optional<NodeLocation> locate(
             Path file, boolean isExplicit, CommandServices services, Consumer<String> note) {
@@ -111,7 +111,7 @@ public record NodeAddress(
                 return url;
             }
         } catch (URISyntaxException wrong) {
-            // reported below
+            // The usage error below covers this case.
         }
         throw CommandFailure.usage("'" + text.replaceFirst("//.*@", "//")
                 + "' is not an admin API address: write it as http://127.0.0.1:8081");
@@ -140,7 +140,7 @@ public record NodeAddress(
         String what = "the key file " + KeyFile.name(file);
         try {
             return key(Files.readAllBytes(file), what);
-        } catch (NoSuchFileException missing) { // not chained: the "file name" could be a secret key
+        } catch (NoSuchFileException missing) { // the cause is dropped: the file name in it may be a misplaced key
             throw CommandFailure.usage(what + " cannot be read: it does not exist; name another one");
         } catch (IOException unreadable) {
             throw new CommandFailure(
@@ -150,11 +150,7 @@ public record NodeAddress(
         }
     }
 
-    /**
-     * Extracts the key from a text. Error messages never quote the text.
-     *
-     * @param what the source of the text, for error messages
-     */
+    /** Extracts an API key from a text. Error messages name the text's source, {@code what}, but never quote it. */
     private static String key(byte[] text, String what) {
         String key = KeyFile.text(text);
         refuseIf(!key.matches("[\\x21-\\x7e]+"), what + " holds no key: a key is one line without blanks");

@@ -83,7 +83,6 @@ public final class NodeClient {
         return new Pending(API + path);
     }
 
-    /** A request in progress. Its methods wait for the response. */
     public final class Pending {
         private final CompletableFuture<byte[]> prefix = new CompletableFuture<>();
         private final CompletableFuture<Response> response;
@@ -117,7 +116,7 @@ public final class NodeClient {
         }
     }
 
-    /** Returns empty if the node answers 404. */
+    /** Sends a GET request. Returns empty if the node answers 404. */
     public Optional<JsonNode> find(String path) {
         Response response = send("GET", API + path, Optional.empty());
         return response.status() == 404 ? Optional.empty() : Optional.of(answer(response));
@@ -132,8 +131,8 @@ public final class NodeClient {
     }
 
     /**
-     * Sends a POST, and returns empty if the node reports that the change was already made. That is detected by the
-     * error code, because the "table full" error has the same HTTP status.
+     * Sends a POST, and returns empty if the node reports that the change was already made. This case is recognized by
+     * the error code in the body, because the HTTP status is the same as for a full table.
      */
     public Optional<JsonNode> postUnlessDone(String path, Map<String, ?> body) {
         return unless("not-now", send("POST", API + path, Optional.of(body)));
@@ -252,7 +251,8 @@ public final class NodeClient {
             http.disconnect();
             return false;
         } catch (IOException failed) {
-            // Only a timeout means a frozen node. A closed port may just mean that a reload is moving the API.
+            // Only a timeout shows that the node is frozen. A refused connection may mean that a reload is moving the
+            // API.
             return failed instanceof SocketTimeoutException;
         }
     }
@@ -335,7 +335,7 @@ public final class NodeClient {
                 return answer;
             }
         } catch (IOException notJson) {
-            // reported below
+            // The exception below covers this case.
         }
         throw notWeir("HTTP " + response.status() + " without JSON");
     }
@@ -364,7 +364,7 @@ public final class NodeClient {
         };
     }
 
-    /** The details of a refusal, one line each. */
+    /** Formats the details of an error response, one line each. */
     private static List<String> details(String message, List<HttpError.Detail> details) {
         return details.size() < 2
                 ? List.of(message.replaceFirst("^\\?", "")) // drop the "?" that marks a query parameter
@@ -381,7 +381,7 @@ public final class NodeClient {
                 .collect(Collectors.joining("/"));
     }
 
-    /** Adds the query parameters that are present to a path. */
+    /** Appends the query parameters that have a value to a path. */
     public static String path(String path, Map<String, Optional<String>> query) {
         String text = query.entrySet().stream()
                 .flatMap(field -> field.getValue().stream()

@@ -55,7 +55,7 @@ public final class NodeOptions {
         return optionOr(caFile, services, "WEIR_CA_FILE").map(Path::of);
     }
 
-    /** The names of the options that are given, other than -c. */
+    /** Returns the names of the options that the user has set, except -c. */
     List<String> given() {
         List<String> given = new ArrayList<>();
         if (url != null) {
@@ -75,11 +75,7 @@ public final class NodeOptions {
         return Optional.ofNullable(config);
     }
 
-    /**
-     * Uses the file argument as the node's configuration file.
-     *
-     * @throws io.weir.cli.CommandFailure if -c names a different file
-     */
+    /** Uses the positional argument as the node's configuration file. Throws if -c names a different file. */
     void config(FileArgument argument) {
         config = argument.or(config).orElse(null);
     }

@@ -15,8 +15,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * The options of a command that can use either a node or a pinned data path of this host. The node is tried first,
- * unless {@code --pin-path} is given.
+ * The options of a command that can either call a node's admin API or read the pinned BPF maps directly. The admin API
+ * is tried first, unless {@code --pin-path} is given.
  */
 public final class NodeOrPins {
 
@@ -29,14 +29,10 @@ public final class NodeOrPins {
             description = "Use the data path pinned in this directory instead of the admin API")
     private @Nullable Path pins;
 
-    /** Whether -c names a file to check, rather than the node's own file. */
+    /** Whether -c names a configuration file to validate, rather than the file of the running node. */
     private boolean checksFile;
 
-    /**
-     * Uses the file argument as the configuration file to check.
-     *
-     * @throws CommandFailure if -c names a different file
-     */
+    /** Uses the positional argument as the configuration file to check. Throws if -c names a different file. */
     public void config(FileArgument argument) {
         node.config(argument);
         checksFile = true;
@@ -47,7 +43,7 @@ public final class NodeOrPins {
         return node.config(services);
     }
 
-    /** The names of the options that are given, other than -c. */
+    /** Returns the names of the options that the user has set, except -c. */
     public List<String> given() {
         List<String> given = new ArrayList<>(node.given());
         if (pins != null) {
@@ -57,10 +53,10 @@ public final class NodeOrPins {
     }
 
     /**
-     * Reads from the node, or else from the pinned data path.
+     * Reads from a node's admin API, or falls back to reading the pinned BPF maps directly.
      *
-     * @param ofNode reads from the node
-     * @param ofPins reads from a pin path; used if one is given or no node responds
+     * @param ofNode reads from the admin API
+     * @param ofPins reads the maps under a pin path; used with {@code --pin-path}, or if no node responds
      * @param note receives the reason for a fallback, and errors in the configuration file
      */
     public <T> T read(

@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that select a pinned data path. */
+/** The options that select the bpffs directory in which a data path is pinned. */
 public final class PinOptions {
 
     @Option(
@@ -29,9 +29,7 @@ public final class PinOptions {
             description = "The configuration file that sets the pin path (or WEIR_CONFIG)")
     private @Nullable Path config;
 
-    /**
-     * @throws CommandFailure if both options are given and differ, or the pin path cannot be determined from the file
-     */
+    /** @throws CommandFailure if -c and --pin-path disagree, or the file's pin path cannot be determined */
     public Path path(CommandServices services, Consumer<String> note) {
         if (path != null) {
             requireSame(path, Optional.ofNullable(config), services, note);
@@ -55,8 +53,8 @@ public final class PinOptions {
     }
 
     /**
-     * Returns the pin path of a configuration file. A file with errors must set it explicitly: the error could be a
-     * misspelled {@code :pin-path}, and the default path could then select another node.
+     * Returns the pin path that a configuration file sets. If the file has errors, the default path is not accepted:
+     * the error could be a misspelled {@code :pin-path}, and the default path could then select another node.
      */
     private static Path pinPath(Path config, CommandServices services, Consumer<String> note) {
         List<String> errors = new ArrayList<>();

@@ -25,7 +25,7 @@ final class TrustedCertificates {
 
     private TrustedCertificates() {}
 
-    /** Trusts certificates that one of these authorities has signed, if they match the host name. */
+    /** Trusts certificates that are signed by a CA in this file and that match the host name. */
     static SSLContext signedBy(Path file) {
         try {
             KeyStore store = KeyStore.getInstance("PKCS12");
@@ -41,7 +41,7 @@ final class TrustedCertificates {
         }
     }
 
-    /** Trusts only this certificate, for any host name. It comes from the node's own configuration. */
+    /** Trusts only the certificate in this file, for any host name. The node's own configuration names the file. */
     static SSLContext only(Path file) {
         try {
             return context(new Pinned(read(file).getFirst()));

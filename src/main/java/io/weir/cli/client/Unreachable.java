@@ -57,7 +57,7 @@ final class Unreachable {
         return failed.getCause() == null ? failed : innermost(failed.getCause());
     }
 
-    /** Java has no exception type for a host name mismatch, so only the message identifies it. */
+    /** Whether the certificate is for another host name. Java has no exception type for this, only a message. */
     private static boolean isForAnotherName(SSLException refused) {
         String why = String.valueOf(refused.getMessage());
         return why.contains("subject alternative") || why.contains("No name matching");

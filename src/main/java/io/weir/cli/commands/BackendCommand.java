@@ -61,7 +61,6 @@ final class BackendCommand extends PrintingCommand {
                     "The MTU of the path from the nodes to the servers (default: that of this host's interface, at most 1500)")
     private @Nullable Integer mtu;
 
-    /** The script as JSON. */
     record ScriptView(String unitName, String unit, List<String> commands) {}
 
     @Override

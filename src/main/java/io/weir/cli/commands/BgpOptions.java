@@ -11,7 +11,6 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options of {@code weir setup} for BGP. */
 final class BgpOptions {
 
     /** A private AS number (RFC 6996). */

@@ -57,8 +57,8 @@ final class CheckCommand extends PrintingCommand {
         boolean json = isJson();
         List<String> stoppers = services().stopsService(config, desired);
         if (!json) {
-            // The package's postinst looks for "no proxy" in this line, and then does not start the service on a host
-            // with IP forwarding enabled.
+            // Keep the words "no proxy" in this output. The package's postinst script looks for them, so that it does
+            // not start an unconfigured service on a host that has IP forwarding enabled.
             boolean isJoined =
                     desired.settings().revisions() && desired.proxies().isEmpty();
             out().println(config + " is valid: "

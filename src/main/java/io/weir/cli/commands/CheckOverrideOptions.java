@@ -77,7 +77,7 @@ final class CheckOverrideOptions {
             Optional.ofNullable(option.getValue())
                     .ifPresent(value -> given.put(option.longestName().substring(2), value));
         }
-        if (expectedCodes != null) { // a single code is a number, and a range is a string
+        if (expectedCodes != null) { // the API expects a single status code as a number, and a range as a string
             given.put(
                     "expected-codes",
                     expectedCodes.stream()

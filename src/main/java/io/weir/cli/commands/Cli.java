@@ -94,11 +94,7 @@ public final class Cli {
         this.err = err;
     }
 
-    /**
-     * Runs a command line.
-     *
-     * @return the exit code, one of {@link ExitCode}
-     */
+    /** Runs a command line, and returns one of the {@link ExitCode} values. */
     public int run(String... arguments) {
         boolean verbose = Arrays.asList(arguments).contains("-v")
                 || Arrays.asList(arguments).contains("--verbose");
@@ -109,7 +105,7 @@ public final class Cli {
         String[] arranged =
                 CommandFirst.arrange(arguments, commands.keySet(), () -> new CommandLine(new WeirCommand(services)));
         if (arranged.length > 0 && commands.containsKey(arranged[0])) {
-            commands.keySet().retainAll(Set.of(arranged[0])); // building the other commands would slow the start
+            commands.keySet().retainAll(Set.of(arranged[0])); // build only the requested command, to start faster
             if (arranged[0].equals("run")) {
                 services.expectStart();
             }
@@ -117,12 +113,10 @@ public final class Cli {
         return commandLine(verbose, commands).execute(arranged);
     }
 
-    /** The manual pages of the program and its commands, by name. */
     public Map<String, String> manualPages() {
         return new ManualPages(commandLine(false)).pages();
     }
 
-    /** Generates the bash completion script. */
     public String bashCompletion() {
         return AutoComplete.bash("weir", commandLine(false))
                 .replaceFirst("^#!.*\n", ""); // the script is sourced, not executed
@@ -177,7 +171,7 @@ public final class Cli {
         return line;
     }
 
-    /** Rejects unknown commands, which picocli ignores together with --help or --version. */
+    /** Runs the command. Also rejects unknown commands, which picocli would ignore if --help or --version is given. */
     private static int execute(ParseResult parsed) {
         List<String> unknown = parsed.unmatched().stream()
                 .filter(word -> !CommandFirst.isBuiltIn(word))
@@ -185,7 +179,7 @@ public final class Cli {
         if (!unknown.isEmpty()) {
             throw new UnmatchedArgumentException(parsed.commandSpec().commandLine(), unknown);
         }
-        if (parsed.hasSubcommand() && !asksForHelp(parsed)) { // help uses colours, and has no untrusted text
+        if (parsed.hasSubcommand() && !asksForHelp(parsed)) { // help is not escaped, because it uses colours
             CommandLine line = parsed.commandSpec().commandLine();
             line.setOut(ControlCharacters.escaping(line.getOut()));
             line.setErr(ControlCharacters.escaping(line.getErr()));
@@ -199,7 +193,7 @@ public final class Cli {
                         line.isUsageHelpRequested() || line.getCommandSpec().helpCommand());
     }
 
-    /** All errors of a command line. picocli throws only the first one. */
+    /** Collects all errors of a command line, because picocli throws only the first one. */
     private static Stream<Exception> errors(CommandLine again, String... arguments) {
         collectErrors(again);
         return Stream.iterate(

@@ -85,7 +85,7 @@ final class ClusterCommand extends NodeCommand {
             out().println("the node has no cluster: write :cluster {:enabled true} under :settings, and restart it");
             return;
         }
-        // Nodes of earlier versions send no names.
+        // Fall back to the node's id, because older versions of Weir do not send node names.
         UnaryOperator<String> name = id -> cluster.nodeNames().getOrDefault(id, id);
         String states = cluster.nodes().entrySet().stream()
                 .filter(state -> state.getValue() > 0)

@@ -10,8 +10,8 @@ import picocli.CommandLine.MissingParameterException;
 import picocli.CommandLine.ParameterException;
 
 /**
- * Moves the command in front of any options that precede it, so that the command parses them. Otherwise picocli would
- * assign them to {@code weir} itself, and the command would never see them.
+ * Reorders arguments so that "weir -v status" becomes "weir status -v". Otherwise picocli would assign the leading
+ * options to {@code weir} itself, and the subcommand would never see them.
  */
 final class CommandFirst {
 
@@ -34,7 +34,7 @@ final class CommandFirst {
                 return of(word, before, words.subList(i + 1, words.size()));
             }
             if (!word.startsWith("-") && (i == 0 || !words.get(i - 1).startsWith("-"))) {
-                break; // neither a command nor the value of an option
+                break; // this word is neither a command nor the value of an option, so stop searching
             }
         }
         return arguments;

@@ -2,7 +2,6 @@ package io.weir.cli.commands;
 
 import picocli.CommandLine.Option;
 
-/** The options of every command. */
 final class CommonOptions {
 
     @Option(

@@ -54,11 +54,7 @@ final class ConnectionOptions {
         return query;
     }
 
-    /**
-     * The filter for the pinned flow table.
-     *
-     * @throws CommandFailure if --proxy is given, because the table has no proxy names
-     */
+    /** Builds a filter for reading the flow table directly. Rejects --proxy, because the table has no proxy names. */
     Predicate<Flow> ofPinned() {
         if (proxy != null) {
             throw new CommandFailure(
@@ -77,7 +73,7 @@ final class ConnectionOptions {
         return flow -> option.isEmpty() || matches.test(option.get(), flow);
     }
 
-    /** Ignores the IPv6 zone, because the flow table does not store it. */
+    /** Compares address and port. The IPv6 zone is ignored, because the flow table does not store it. */
     private static boolean isAt(Flow.Peer peer, Endpoint endpoint) {
         return peer.address().equals(endpoint.address()) && (!endpoint.hasPort() || peer.port() == endpoint.port());
     }

@@ -32,7 +32,7 @@ final class ConnectionRows {
         boolean wanted = true;
         while (wanted && coming.isPresent()) {
             NodeClient.Pending page = coming.get();
-            long left = limit - printer.printed() - PAGE_SIZE; // every page but the last is full
+            long left = limit - printer.printed() - PAGE_SIZE; // assume a full page, as only the last one is shorter
             coming = page.peek("next").filter(_ -> left > 0).map(next -> ask(node, query, Optional.of(next), left));
             wanted = printer.print(page.answer().path("connections"));
         }

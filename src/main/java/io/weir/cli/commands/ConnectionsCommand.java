@@ -174,7 +174,10 @@ final class ConnectionsCommand extends PrintingCommand {
         return ExitCode.DONE;
     }
 
-    /** An error after the first printed row is fatal, because a fallback to the pinned table would repeat rows. */
+    /**
+     * Prints the connections. If the admin API fails after some rows were printed, the command fails. Falling back to
+     * the pinned flow table at that point would print those rows twice.
+     */
     private static long print(ConnectionPrinter printer, Runnable list) {
         try {
             list.run();

@@ -35,7 +35,6 @@ final class DoctorCommand extends PrintingCommand {
     @Mixin
     private final FileArgument file = new FileArgument();
 
-    /** A finding as JSON. */
     record FindingView(Level level, String text) {}
 
     @Override

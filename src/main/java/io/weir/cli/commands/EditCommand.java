@@ -46,7 +46,7 @@ final class EditCommand extends TextCommand {
         return ExitCode.DONE;
     }
 
-    /** Runs the editor through a shell, because the variable may contain options. */
+    /** Runs the editor through a shell, because $VISUAL or $EDITOR may contain options. */
     private void edit(Path file) throws IOException {
         String editor = Stream.of("VISUAL", "EDITOR")
                 .flatMap(name -> services().nonBlank(name).stream())

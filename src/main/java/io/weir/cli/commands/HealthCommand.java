@@ -134,7 +134,7 @@ final class HealthCommand extends NodeCommand {
         return result.success() ? ExitCode.DONE : ExitCode.FAILED;
     }
 
-    /** Prints the rows, with a column for the checking nodes if the nodes share the checks. */
+    /** Prints the targets. If health checks are divided among nodes, a column shows which nodes check each target. */
     private void print(JsonNode json) {
         List<TargetRow> rows = ViewReader.list(json, TargetRow.class);
         boolean isShared =

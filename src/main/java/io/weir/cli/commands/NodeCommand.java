@@ -23,11 +23,7 @@ abstract class NodeCommand extends PrintingCommand {
         return call(new NodeClient(NodeAddress.of(node, services(), this::note)));
     }
 
-    /**
-     * Checks the options before the node is called.
-     *
-     * @throws CommandFailure if they are invalid
-     */
+    /** Checks the options before the node is called, and throws {@link CommandFailure} if they are invalid. */
     void validateOptions() {}
 
     /** @return the exit code */
@@ -42,7 +38,7 @@ abstract class NodeCommand extends PrintingCommand {
         }
     }
 
-    /** @throws CommandFailure if the text is neither an endpoint, nor a host or a name */
+    /** @throws CommandFailure if the text is not an ADDRESS:PORT, a host, or a target's name */
     static void requireTargets(String text) {
         if (TargetName.of(text).isEmpty()) {
             target(text);
@@ -58,7 +54,7 @@ abstract class NodeCommand extends PrintingCommand {
         }
     }
 
-    /** The result of a command with {@code --if-needed} that had nothing to do. */
+    /** Creates the result for a command that was run with {@code --if-needed} and had nothing to do. */
     static JsonNode unchanged(String why) {
         return JsonNodeFactory.instance
                 .objectNode()

@@ -4,7 +4,7 @@ import io.weir.cli.commands.UsageProblem.WrongValue;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 
-/** Parses option values more strictly than Java does, so that none is misread. */
+/** Parses the values of command-line options. It rejects ambiguous forms that Java's own parsers accept. */
 final class OptionValues {
 
     private OptionValues() {}
@@ -20,7 +20,7 @@ final class OptionValues {
         }
     }
 
-    /** A leading zero is refused, because it can mean an octal number. */
+    /** Parses a decimal integer. A leading zero is rejected, because the user may have meant an octal number. */
     static int integer(String text) {
         if (text.matches("-?(0|[1-9][0-9]{0,8})")) {
             return Integer.parseInt(text);

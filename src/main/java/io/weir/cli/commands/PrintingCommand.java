@@ -18,7 +18,7 @@ abstract class PrintingCommand extends Subcommand {
         return json;
     }
 
-    /** Prints the value with {@code --json}, and otherwise runs the code that prints text. */
+    /** Prints the value as JSON if {@code --json} is given. Otherwise runs {@code text}, which prints it as text. */
     final void show(Object value, Runnable text) {
         if (json) {
             out().println(CliJson.write(value));
@@ -27,7 +27,7 @@ abstract class PrintingCommand extends Subcommand {
         }
     }
 
-    /** Prints a node's response unchanged with {@code --json}, and otherwise reads it as a view and prints text. */
+    /** Prints a node's response: unchanged if {@code --json} is given, otherwise as text by calling {@code text}. */
     final <T extends Record> void show(JsonNode response, Class<T> view, Consumer<T> text) {
         show(response, () -> text.accept(ViewReader.read(response, view)));
     }

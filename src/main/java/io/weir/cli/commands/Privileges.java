@@ -55,7 +55,7 @@ final class Privileges {
     }
 
     /**
-     * The missing capabilities and what to do about them. sudo does not help in every case.
+     * Describes the missing capabilities and how to get them. The advice varies, because sudo does not always help.
      *
      * @param status lines of /proc/PID/status (proc(5))
      */
@@ -86,7 +86,7 @@ final class Privileges {
         return value(status, name).map(text -> Long.parseUnsignedLong(text, 16)).orElse(0L);
     }
 
-    /** Whether the effective user is root. The line has the real, effective, saved and file system user. */
+    /** Whether the effective user is root. The effective UID is the second number of the "Uid:" line. */
     private static boolean isRoot(List<String> status) {
         return value(status, "Uid:")
                 .filter(ids -> ids.split("\\s+")[1].equals("0"))

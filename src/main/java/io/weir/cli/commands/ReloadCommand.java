@@ -37,7 +37,7 @@ final class ReloadCommand extends PrintingCommand {
     @Mixin
     private final NodeOrPins node = new NodeOrPins();
 
-    /** Whether the node received the reload request or a signal was attempted. In both cases, there is no retry. */
+    /** Whether the reload was already requested, by the admin API or by a signal. If so, it is not retried. */
     private boolean wasAsked;
 
     @Override
@@ -47,13 +47,13 @@ final class ReloadCommand extends PrintingCommand {
     }
 
     /**
-     * Reloads through the admin API, and falls back to SIGHUP. The API call can fail because the edited file names a
-     * key or certificate that is missing or not in use yet. The node must reload even then, either to load the new key
-     * or certificate, or to report the error.
+     * Reloads through the admin API, and falls back to SIGHUP. The API call fails if the edited file names an API key
+     * or certificate that is missing, or that the node has not loaded yet. The signal makes the node reload anyway, so
+     * that it either loads the new file or reports the error.
      */
     private List<Change> reload() {
         try {
-            // Warnings are dropped, because the reload reports the file's errors itself.
+            // Discard warnings about the configuration file, because the reload itself reports the file's errors.
             return node.read(services(), this::ask, this::signal, _ -> {});
         } catch (CommandFailure failed) {
             boolean isNamed =
@@ -112,12 +112,12 @@ final class ReloadCommand extends PrintingCommand {
      */
     private void compare(Path file, NodeClient client) {
         if (Files.exists(file) && !Files.isRegularFile(file)) {
-            return; // a pipe cannot be read again; it was already read to find the node
+            return; // the file is a pipe, which was already consumed to find the node
         }
         Desired read = services().load(file).desired();
         boolean isOther = !read.settings().revisions()
                 && difference(client, read).stream()
-                        .anyMatch(change -> !change.path().equals("settings.stats-enabled")); // set by weir run --stats
+                        .anyMatch(change -> !change.path().equals("settings.stats-enabled")); // --stats may set it
         if (isOther) {
             note("this node does not run " + file + ": it reloaded the file that it was started with");
         }

@@ -6,7 +6,7 @@ import io.weir.admin.routes.RevisionRoutes.RevisionResultView;
 import io.weir.cli.ExitCode;
 import io.weir.cli.render.ChangesPage;
 
-/** A command that creates a revision. */
+/** A command that changes the configuration by creating a new revision of it. */
 abstract class RevisingCommand extends NodeCommand {
 
     /** Prints the changes and their effects, and then the result. */

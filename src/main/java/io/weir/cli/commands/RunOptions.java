@@ -60,11 +60,7 @@ final class RunOptions {
             description = "Reload whenever the configuration file changes")
     private boolean watch;
 
-    /**
-     * Uses the file argument as the configuration file.
-     *
-     * @throws CommandFailure if -c names a different file
-     */
+    /** Uses the positional argument as the configuration file. Throws if -c names a different file. */
     void config(FileArgument argument) {
         config = argument.or(config).orElse(null);
     }
@@ -78,11 +74,7 @@ final class RunOptions {
                 || Files.exists(DEFAULT_CONFIG);
     }
 
-    /**
-     * Builds the request.
-     *
-     * @throws CommandFailure if the options or the file are invalid, or the configuration cannot be run
-     */
+    /** @throws CommandFailure if the options or the file are invalid, or the configuration cannot be run */
     RunRequest request(CommandServices services) {
         Optional<Path> file =
                 interfaces.isEmpty() ? Optional.of(config == null ? DEFAULT_CONFIG : config) : Optional.empty();

@@ -279,8 +279,8 @@ final class SetupCommand extends Subcommand {
     }
 
     /**
-     * Creates a setup with the same options as the inviting node's. Returns empty for a third node that joins a pair,
-     * because keepalived's priorities and unicast peers are generated for two nodes only.
+     * Creates this host's setup from the options that the inviting node was set up with. Returns empty if this host
+     * would be the third node of a VRRP pair, because setup generates keepalived's configuration for two nodes only.
      */
     private Optional<Setup> setupBy(List<String> options) {
         SetupCommand first = new SetupCommand();

@@ -34,7 +34,7 @@ final class SignalHandlers {
             case "toString" -> "SIGHUP";
             default -> {
                 action.run();
-                yield 0; // ignored, because handle returns void
+                yield 0; // the value is ignored, because SignalHandler.handle returns void
             }
         };
     }

@@ -28,7 +28,6 @@ final class StatusCommand extends PrintingCommand {
     @Mixin
     private final NodeOrPins source = new NodeOrPins();
 
-    /** The status of a pinned data path as JSON. */
     record PinnedView(
             String source,
             String pinPath,

@@ -38,11 +38,7 @@ abstract class Subcommand implements Callable<Integer> {
         err().println("weir: " + line);
     }
 
-    /**
-     * Asks a yes-or-no question.
-     *
-     * @param withoutTerminal the error message if there is no terminal to ask
-     */
+    /** Asks a yes-or-no question. If there is no terminal, fails with the message {@code withoutTerminal}. */
     final boolean isConfirmed(String question, String withoutTerminal) {
         while (true) {
             out().flush();

@@ -54,7 +54,7 @@ final class TargetCommand extends RevisingCommand {
                 !what.matches(weight == null ? "add|remove" : "add|weight"),
                 "write 'add PROXY TARGET [WEIGHT]', 'remove PROXY TARGET' or 'weight PROXY TARGET WEIGHT'");
         if (ifNeeded && what.equals("remove")) {
-            requireTargets(target.replaceFirst(":any$", "")); // otherwise a typo would pass as "already removed"
+            requireTargets(target.replaceFirst(":any$", "")); // so that a typo is not reported as "already removed"
         }
     }
 
@@ -83,8 +83,8 @@ final class TargetCommand extends RevisingCommand {
     }
 
     /**
-     * Fails if the user gave a host without a port, but the proxy has that host with a port. {@code weir drain} accepts
-     * a bare host, so users may try one here too, and would wrongly conclude that the target is gone.
+     * Fails if the user omitted the port of a target that has one. Users may do so because {@code weir drain} accepts a
+     * bare host. Without this check, the command would wrongly report that the target does not exist.
      */
     private void requirePort(NodeClient node) {
         String host = TargetName.of(target).map(TargetName::text).orElse(target);

@@ -26,8 +26,8 @@ import picocli.CommandLine.Option;
 abstract class TextCommand extends RevisingCommand {
 
     /**
-     * The prefix of the last line of a downloaded configuration. That line names the parent revision, so that
-     * concurrent changes are detected.
+     * The start of a comment that is appended to a downloaded configuration. The comment names the revision that was
+     * downloaded, so that concurrent changes are detected when the edited text is applied.
      */
     private static final String MARK = ";; made from weir revision ";
 
@@ -50,8 +50,8 @@ abstract class TextCommand extends RevisingCommand {
     private @Nullable Integer confirm;
 
     /**
-     * The revision's text with its client lists, for a backup. Control characters between tokens become spaces, because
-     * the output would escape them, and an escape is valid EDN only inside a string.
+     * Returns a revision's text together with its client lists, for a backup. Control characters between EDN tokens are
+     * replaced by spaces. Otherwise they would be printed as escapes, which are valid only inside an EDN string.
      */
     static String markedWithLists(RevisionTextView revision) {
         return CONTROL_AS_BLANK
@@ -64,7 +64,7 @@ abstract class TextCommand extends RevisingCommand {
         return text + (text.endsWith("\n") ? "" : "\n") + lists + MARK + revision.id() + "\n";
     }
 
-    /** Whether to apply the text even if other revisions were created after its parent revision. */
+    /** Whether to apply the text even if the configuration has changed since the text was downloaded. */
     boolean isRestore() {
         return false;
     }

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that give the token of an invitation. */
+/** The options that supply the token with which an invited node joins a cluster. */
 final class TokenOptions {
 
     private static final int MAX_BYTES = 4096;
@@ -61,7 +61,7 @@ final class TokenOptions {
         }
     }
 
-    /** Stops reading after the token's line, because later input may be answers to interactive questions. */
+    /** Reads only up to the line with the token, because the rest of stdin may hold answers to later prompts. */
     private static String firstToken(InputStream in) throws IOException {
         StringBuilder text = new StringBuilder();
         for (int count = 0; count < MAX_BYTES; count++) {

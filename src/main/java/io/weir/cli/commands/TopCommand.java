@@ -134,7 +134,7 @@ final class TopCommand extends NodeCommand {
     }
 
     /**
-     * Shows the page until the next one is due, and handles keys.
+     * Displays the frame and handles key presses until the next refresh is due.
      *
      * @return false if the user quits
      */

@@ -103,7 +103,8 @@ final class TraceCommand extends NodeCommand {
     /** Handles one event, and returns whether to continue. */
     private boolean handle(JsonNode event) {
         try {
-            // Open the pcap file only after the node accepts, or we would truncate the file of a running trace.
+            // Open the pcap file only after the node has accepted this trace. Otherwise we could truncate a file that
+            // another running trace is writing.
             if (pcap != null && file.isEmpty()) {
                 file = Optional.of(new PcapFile(isPiped() ? Path.of("/dev/stdout") : pcap));
             }
@@ -155,8 +156,8 @@ final class TraceCommand extends NodeCommand {
     private static String line(PacketView packet, String verdict) {
         String in = packet.in().text();
         String out = packet.out().map(FrameView::text).orElse("");
-        // Direct return changes only the MAC address, so show the target instead of the same addresses twice. ICMP
-        // errors are excluded, because they can keep their addresses in either direction.
+        // Direct server return changes only the MAC address, so print the target instead of the unchanged IP addresses.
+        // Do not do this for ICMP errors, whose addresses can be unchanged on the way to the client too.
         if (out.equals(in)
                 && packet.verdict().equals("forwarded")
                 && !packet.in().icmp()) {

@@ -27,8 +27,8 @@ final class UsageProblem {
     }
 
     /**
-     * @param further the command line's other errors; an unknown option among them is reported instead of a missing
-     *     argument
+     * @param further the other errors in the command line. If one is an unknown option, it is reported in preference to
+     *     a missing argument.
      */
     static String of(ParameterException exception, Stream<Exception> further) {
         return switch (exception) {
@@ -67,7 +67,7 @@ final class UsageProblem {
                 : surplusArgument(word, command.getCommandSpec());
     }
 
-    /** @param option the option's name without its value, which could be a secret */
+    /** @param option only the option's name; its value is left out because it could be a secret */
     private static String unknownOption(String option, List<String> near, CommandLine command) {
         return "unknown option '" + option + "': "
                 + (near.isEmpty() ? "" : "did you mean '" + near.getFirst() + "'? ")

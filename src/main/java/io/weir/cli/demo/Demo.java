@@ -18,8 +18,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 
 /**
- * The steps of the demo. A line with a check mark is printed only after its claim was verified. The first check that
- * fails ends the demo with a {@link DemoFailure}. The demo always removes everything that it created.
+ * Runs the steps of the demo. A step is printed with a check mark only after its result was verified. The first check
+ * that fails ends the demo with a {@link DemoFailure}. The demo always removes everything that it created.
  */
 public final class Demo implements AutoCloseable {
 
@@ -54,11 +54,7 @@ public final class Demo implements AutoCloseable {
         }
     }
 
-    /**
-     * Runs the demo.
-     *
-     * @throws DemoFailure if a check fails
-     */
+    /** Runs the demo, and throws {@link DemoFailure} if a check fails. */
     public void play() {
         Thread player = Thread.currentThread();
         Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> interrupt(player)));
@@ -281,7 +277,7 @@ public final class Demo implements AutoCloseable {
                 .finish();
     }
 
-    /** Removes leftover pins whose network namespace no longer exists. */
+    /** Removes BPF pins that an earlier demo left behind, after its network namespace was deleted. */
     private static void removePins() {
         if (!Files.exists(PINS)) {
             return;

@@ -44,7 +44,6 @@ public final class DemoClient {
 
     private final InetSocketAddress server;
 
-    /** The command line of the client's process. */
     @Command(name = "demo-client", hidden = true)
     public static final class Arguments implements Callable<Integer> {
         @Parameters(description = "http, udp, all (both), or download")

@@ -15,11 +15,7 @@ final class DemoLock implements AutoCloseable {
         this.lock = lock;
     }
 
-    /**
-     * Acquires the lock, which is released when this closes or the process ends.
-     *
-     * @throws DemoFailure if another demo runs, or the file cannot be used
-     */
+    /** Acquires the lock. Throws {@link DemoFailure} if another demo is running, or the lock file is unusable. */
     static DemoLock acquire(LockFile file) {
         try {
             Optional<LockFile.Held> lock = file.tryLock(0);
@@ -27,7 +23,7 @@ final class DemoLock implements AutoCloseable {
                 return new DemoLock(lock.get());
             }
         } catch (OverlappingFileLockException here) {
-            // held by another demo in this process
+            // Another demo in this process holds the lock. The exception below reports that.
         } catch (IOException e) {
             throw new DemoFailure("cannot lock out other demos: " + e.getMessage(), e);
         }

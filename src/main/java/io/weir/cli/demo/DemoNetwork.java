@@ -49,7 +49,7 @@ final class DemoNetwork {
         return run("ip", "-n", BALANCER, "netconf", "show", "dev", "eth0").contains(" forwarding on");
     }
 
-    /** Kills all processes in the demo's namespaces, also those of a demo that was killed. */
+    /** Kills all processes in the demo's namespaces, including any left over from an earlier demo. */
     static void endProcesses() {
         for (String name : existing()) {
             List<ProcessHandle> processes = run("ip", "netns", "pids", name)

@@ -12,9 +12,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
-/**
- * A child process of the demo: another weir command, running in a network namespace. Its output is read line by line.
- */
+/** A child process of the demo, which runs a weir command in a network namespace. */
 final class DemoProcess implements AutoCloseable {
 
     private static final String END = "\u0000end";
@@ -47,9 +45,7 @@ final class DemoProcess implements AutoCloseable {
         }
     }
 
-    /**
-     * The command line of this process up to the main class, so that a child has the same Java, options and class path.
-     */
+    /** This process's command line up to the main class, so that a child gets the same JVM, options and class path. */
     private static List<String> ownCommand() {
         try {
             List<String> words =
@@ -102,7 +98,7 @@ final class DemoProcess implements AutoCloseable {
         return List.copyOf(output);
     }
 
-    /** {@code kill -9}. */
+    /** Kills the process with SIGKILL, and waits until it has exited. */
     void kill() {
         process.destroyForcibly();
         process.onExit().join();
@@ -140,7 +136,7 @@ final class DemoProcess implements AutoCloseable {
         try (BufferedReader output = process.inputReader(StandardCharsets.UTF_8)) {
             output.lines().forEach(lines::add);
         } catch (IOException | java.io.UncheckedIOException closed) {
-            // the process was killed; the lines so far are kept
+            // The process was killed. The lines that were already read stay in the queue.
         }
         lines.add(END);
     }

@@ -76,13 +76,13 @@ public final class DemoServer implements Callable<Integer> {
                 out.write(body);
             }
         } catch (SocketException clientLeft) {
-            // the client may close at any time
+            // Not an error: the client may close the connection at any time.
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    /** Reads all request headers. Closing a connection with unread bytes would reset it. */
+    /** Returns the request's path. Reads all headers, because closing a socket with unread data sends an RST. */
     private static String requestPath(BufferedReader request) throws IOException {
         String first = request.readLine();
         String line = first;

@@ -17,12 +17,11 @@ final class Payload {
 
     private final Random random = new Random(SEED);
 
-    /** Fills the chunk with the next bytes. */
     void next(byte[] chunk) {
         random.nextBytes(chunk);
     }
 
-    /** The checksum of this many bytes, in whole chunks. */
+    /** Returns the checksum of the payload's first {@code bytes} bytes, rounded up to whole chunks. */
     static String checksum(long bytes) {
         MessageDigest digest = digest();
         Payload payload = new Payload();

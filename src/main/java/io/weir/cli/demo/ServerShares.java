@@ -8,14 +8,14 @@ import java.util.TreeMap;
 /**
  * The number of connections that each server answered, with the expected weights.
  *
- * @param counts connections by server, for every server in the weights
- * @param weights percent by server
+ * @param counts the number of connections by server name, including zeros
+ * @param weights the expected percentage by server name
  */
 record ServerShares(Map<String, Integer> counts, Map<String, Integer> weights) {
 
     /**
-     * The largest value of Pearson's chi-squared statistic that still matches the weights. With three servers (two
-     * degrees of freedom), a correct distribution exceeds it once in 22,000 runs.
+     * The limit for Pearson's chi-squared statistic, above which the counts do not match the weights. With three
+     * servers (two degrees of freedom), a correct load balancer exceeds it once in 22,000 runs.
      */
     static final double LIMIT = 20;
 

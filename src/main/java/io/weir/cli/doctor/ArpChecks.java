@@ -22,7 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 
-/** Finds direct server return backends that answer ARP for the VIP, so that clients bypass the load balancer. */
+/** Finds direct server return backends that answer ARP for the VIP, which makes clients bypass Weir. */
 final class ArpChecks {
 
     private static final int ARP = 0x0806;

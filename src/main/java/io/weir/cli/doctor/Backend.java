@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A target with the address and port that the doctor connects to. */
+/** A target, with the address and port to which {@code weir doctor} connects. */
 record Backend(Endpoint endpoint, Proxy proxy) {
 
     /** Returns the targets that are configured by IP address, without duplicates. */

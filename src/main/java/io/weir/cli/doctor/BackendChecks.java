@@ -40,7 +40,7 @@ public final class BackendChecks {
         backends.stream()
                 .limit(MAX_BACKENDS)
                 .map(backend -> CompletableFuture.supplyAsync(() -> test(backend), Thread.ofPlatform()::start))
-                .toList() // start all first: a backend that does not answer takes seconds
+                .toList() // start all checks before waiting, because a silent backend takes seconds
                 .forEach(answer -> answer.join().ifPresent(findings::add));
         if (backends.size() > MAX_BACKENDS) {
             findings.add(warning("only " + MAX_BACKENDS + " of " + backends.size()
@@ -49,7 +49,7 @@ public final class BackendChecks {
         return findings;
     }
 
-    /** Checks the return route of the NAT-mode backends that {@link #answers} reached. Needs CAP_NET_RAW. */
+    /** Checks that the reachable NAT-mode backends route their replies through this host. Needs CAP_NET_RAW. */
     public List<Finding> routesBack(Vrrp vrrp) {
         return new RouteChecks(
                         network, vrrp, desired.settings().control().cluster().enabled())
@@ -72,7 +72,7 @@ public final class BackendChecks {
                         problem("there is no route to " + backend + ": correct its address, or add a route"));
             }
         }
-        // With direct server return, a server may listen only on the VIP, which only health checks can reach.
+        // Do not connect to a direct server return backend: it may listen only on the VIP, not on its own address.
         boolean connects = backend.hasTcp() && backend.proxy().directReturn().isEmpty();
         Optional<String> refusal = connects ? Reachability.of(backend.endpoint()) : Optional.empty();
         if (refusal.isPresent()) {

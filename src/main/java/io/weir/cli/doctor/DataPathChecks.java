@@ -68,7 +68,7 @@ public final class DataPathChecks {
         }
     }
 
-    /** Reports listeners and routes without a usable target. Their backends may be reachable but drained. */
+    /** Reports listeners and routes that have no usable target, for example because all targets are drained. */
     static List<Finding> unserved(Image image) {
         Set<Integer> served =
                 image.groups().keySet().stream().map(Image.GroupKey::group).collect(Collectors.toSet());

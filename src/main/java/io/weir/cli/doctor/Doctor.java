@@ -132,7 +132,7 @@ public final class Doctor {
     }
 
     private void host(Desired desired) {
-        // Key files that only the service's user can read are not a problem.
+        // An unprivileged user may be unable to read key files that the service can read. Do not report that.
         boolean hidesKeys = !isPrivileged
                 && ServiceChecks.keyFiles(desired.settings().control())
                         .anyMatch(file -> !Files.isReadable(file) && !Files.notExists(file));
@@ -143,7 +143,7 @@ public final class Doctor {
         }
     }
 
-    /** The id of the process that uses this configuration's pin path. */
+    /** The PID of the running node that uses this configuration's pin path. */
     private Optional<Long> node(Desired desired) {
         return isPrivileged ? PinLock.holder(desired.settings().pinPath()) : Optional.empty();
     }

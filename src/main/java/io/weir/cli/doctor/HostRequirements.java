@@ -37,9 +37,7 @@ public final class HostRequirements {
 
     private HostRequirements() {}
 
-    /**
-     * Returns one line for each requirement that this host does not meet, and for each file that this user cannot read.
-     */
+    /** Returns one line for each requirement that this host does not meet, and for each unreadable file. */
     public static List<String> missing(Desired desired) {
         return examine(desired, true).stream().map(Finding::text).toList();
     }
@@ -64,7 +62,7 @@ public final class HostRequirements {
         return findings;
     }
 
-    /** Returns the problems that prevent a start on this host, for any user and in any working directory. */
+    /** Returns the problems that prevent a start on this host, regardless of the user and the working directory. */
     public static List<String> stoppers(Desired desired) {
         List<String> stoppers = new ArrayList<>(unusableLocations(desired.settings()));
         List<String> listening = desired.proxies().stream()
@@ -131,13 +129,14 @@ public final class HostRequirements {
                     } catch (UntrustedFileException untrusted) {
                         found.add(String.valueOf(untrusted.getMessage()));
                     } catch (IOException unreadable) {
-                        // A user without access to that directory may still check a configuration.
+                        // Skip the file: a user who cannot read its directory must still be able to check a
+                        // configuration.
                     }
                 });
         return found;
     }
 
-    /** Finds key and certificate files that are readable but invalid. Returns the error by the path of the setting. */
+    /** Finds key and certificate files that are readable but invalid. Maps each configuration key to its error. */
     public static Map<String, String> unusableFiles(Desired desired) {
         AdminApi admin = desired.settings().control().adminApi();
         Cluster cluster = desired.settings().control().cluster();
@@ -156,7 +155,7 @@ public final class HostRequirements {
         return found;
     }
 
-    /** Runs a check, and returns its message if it fails with the given type. Other failed checks are ignored. */
+    /** Runs a check, and returns the message if it throws the given exception type. Otherwise returns empty. */
     private static Optional<String> refusal(Class<? extends IllegalStateException> type, Runnable check) {
         try {
             check.run();

@@ -43,7 +43,7 @@ public final class KernelChecks {
                 .orElse(good("kernel " + version + " with BPF, its JIT and BTF")));
     }
 
-    /** An unsynchronized clock is only a warning: nodes do not depend on it, but operators compare their logs. */
+    /** Reports an unsynchronized clock as a warning only. It does not affect traffic, only the times in logs. */
     public static Finding clock(boolean isSynchronised) {
         return isSynchronised
                 ? good("the clock is synchronised")
@@ -103,7 +103,7 @@ public final class KernelChecks {
                                 "raise LimitNOFILE with 'systemctl edit weir'")));
     }
 
-    /** Empty if the file does not exist on this kernel or in this network namespace. */
+    /** Reads a number from a kernel file. Returns empty if this kernel or network namespace lacks the file. */
     private Optional<Long> number(String file, String pattern, int radix) {
         return Pattern.compile(pattern)
                 .matcher(content(file))

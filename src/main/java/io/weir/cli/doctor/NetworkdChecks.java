@@ -26,10 +26,14 @@ import java.util.stream.Stream;
  */
 record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
 
-    /** In order of precedence: a drop-in replaces one with the same name in an earlier directory. */
+    /** The directories of drop-in files. A drop-in overrides one of the same name in an earlier directory. */
     private static final List<String> DIRECTORIES = List.of("usr/lib", "usr/local/lib", "run", "etc");
 
-    /** @param moves whether keepalived adds the address, in which case networkd's files must not list it */
+    /**
+     * Warns if systemd-networkd may remove the address when it restarts.
+     *
+     * @param moves whether keepalived manages the address, in which case networkd's files must not list it
+     */
     Optional<Finding> of(IpAddress address, String interfaceName, boolean moves) {
         return networkFile(interfaceName)
                 .filter(file -> !keeps(settings(file), address))
@@ -41,7 +45,7 @@ record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
                         + " under [Network] in /etc/systemd/network/" + file.getFileName() + ".d/weir.conf"));
     }
 
-    /** Empty if networkd does not manage the interface. */
+    /** Returns the interface's .network file, or empty if systemd-networkd does not manage the interface. */
     private Optional<Path> networkFile(String interfaceName) {
         return indices.apply(interfaceName).stream()
                 .mapToObj(index -> text(root.resolve("run/systemd/netif/links/" + index)))
@@ -91,7 +95,6 @@ record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
                 .map(match -> match.group(1).strip());
     }
 
-    /** Empty if there is no such file. */
     private static String text(Path file) {
         try {
             return Files.exists(file) ? Files.readString(file, StandardCharsets.ISO_8859_1) : "";

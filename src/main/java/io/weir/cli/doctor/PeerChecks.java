@@ -65,7 +65,7 @@ public final class PeerChecks {
         };
     }
 
-    /** Checks that the local node uses the keys that are now in the keyring file. It may have loaded older ones. */
+    /** Checks that the running node uses the keys that are now in the keyring file, rather than older ones. */
     public List<Finding> ownNode() {
         IpAddress bind = cluster.bindAddress();
         String loopback = bind.family() == Family.V4 ? "127.0.0.1" : "::1";
@@ -82,7 +82,7 @@ public final class PeerChecks {
         };
     }
 
-    /** Checks that the firewall accepts connections from peers, which an outgoing connection cannot show. */
+    /** Checks this host's firewall rules for inbound peer connections. Connecting to a peer would not test those. */
     public List<Finding> firewall(Network network) {
         Obstacles obstacles = Obstacles.ofThisHost();
         return cluster.seeds().stream()

@@ -41,7 +41,7 @@ public final class PinnedStatus {
 
     private PinnedStatus() {}
 
-    /** @param elsewhere present if the data path is attached in another network namespace */
+    /** @param elsewhere a message for the user if the data path is attached in another network namespace */
     public static StatusView of(Path pinPath, Image image, Counters counters, Optional<String> elsewhere) {
         List<InterfaceView> interfaces = new TreeMap<>(image.hooks())
                 .entrySet().stream()
@@ -65,7 +65,10 @@ public final class PinnedStatus {
                 elsewhere.isPresent() ? List.of() : obstacles(pinPath, image));
     }
 
-    /** Needs the node's recorded configuration, which the node removes when it stops. */
+    /**
+     * Lists the host settings that block traffic. Returns an empty list if no node runs, because this check needs the
+     * copy of the configuration that a running node keeps on disk.
+     */
     private static List<String> obstacles(Path pinPath, Image image) {
         if (!Files.isReadable(ReloadRecord.configuration(ReloadRecord.of(pinPath)))) {
             return List.of();
@@ -73,12 +76,12 @@ public final class PinnedStatus {
         try {
             return HostObstacles.of(
                     RunningConfig.fromRecord(pinPath).desired(), image.hooks().keySet());
-        } catch (RuntimeException failed) { // such as a configuration of another version
+        } catch (RuntimeException failed) { // for example, another version of Weir wrote the configuration
             return List.of("cannot look for settings of this host that stop traffic: " + failed.getMessage());
         }
     }
 
-    /** @param isHere whether the interface indices belong to this network namespace */
+    /** @param isHere whether the data path is in this network namespace, so that interface indices can be resolved */
     private static List<ListenerView> listeners(Image image, boolean isHere) {
         return ranges(image.services()).entrySet().stream()
                 .map(entry -> new ListenerView(
@@ -130,7 +133,7 @@ public final class PinnedStatus {
         return views.stream().filter(view -> view.connections() > 0).toList();
     }
 
-    /** Joins the keys of each listener into port ranges, by the first key of each range. */
+    /** Merges the adjacent port blocks of each listener into port ranges. Each range is keyed by its first block. */
     private static Map<ServiceKey, PortRange> ranges(Map<ServiceKey, Service> services) {
         Map<ServiceKey, PortRange> ranges = new HashMap<>();
         Map<List<Object>, ServiceKey> last = new HashMap<>();

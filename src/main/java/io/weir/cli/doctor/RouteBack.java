@@ -14,8 +14,8 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Finds out where backends send their replies to clients. A normal connection cannot show that, because any router
- * delivers replies for this host's own addresses. So this class sends SYNs with clients' source addresses, and captures
+ * Finds out how backends route their replies to clients. A normal connection cannot show that, because replies to this
+ * host's own address arrive through any gateway. So this class sends SYNs with spoofed client addresses, and captures
  * the replies on all interfaces.
  */
 final class RouteBack {
@@ -38,7 +38,7 @@ final class RouteBack {
             if (awaited.isEmpty()) {
                 continue;
             }
-            // Use one tap for all probes, because each tap has to filter every packet of a busy host.
+            // Use one packet socket for all probes, because each such socket has to filter every packet of a busy host.
             try (PacketTap tap = new PacketTap(SynProbe.acknowledgementOffset(family), sequence + 1)) {
                 for (int round = 0; round < ROUNDS; round++) {
                     Map<SynProbe, String> sent = Map.copyOf(awaited);

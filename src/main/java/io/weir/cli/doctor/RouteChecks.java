@@ -22,9 +22,7 @@ import java.util.stream.Stream;
 /** Checks that backends send their replies to clients through this host. */
 final class RouteChecks {
 
-    /**
-     * Source addresses that represent clients behind routers. They are reserved for documentation (RFC 5737, RFC 3849).
-     */
+    /** Source addresses for simulated clients behind routers, from the documentation ranges (RFC 5737, RFC 3849). */
     private static final List<IpAddress> DISTANT = Stream.of("203.0.113.119", "198.51.100.119", "2001:db8:ffff:119::1")
             .map(IpAddress::parse)
             .toList();
@@ -38,9 +36,11 @@ final class RouteChecks {
     private final boolean hasPeers;
 
     /**
+     * The SYN probes for one backend.
+     *
      * @param by the interface that leads to the backend
-     * @param direct a probe from this host's address on that interface, to see whether the backend replies at all
-     * @param clients probes from the listener's network and from a distant one, if this host has such networks
+     * @param direct a probe from this host's own address, which shows whether the backend replies at all
+     * @param clients probes from simulated clients, one in the listener's network and one behind a router, if possible
      */
     private record Trial(Backend backend, String by, Optional<SynProbe> direct, List<SynProbe> clients) {}
 
@@ -51,7 +51,7 @@ final class RouteChecks {
         this.hasPeers = hasPeers;
     }
 
-    /** Skips backends on this host. */
+    /** Tests the return route of each backend, except backends that run on this host. */
     List<Finding> examine(List<Backend> backends) {
         List<Trial> trials = backends.stream()
                 .flatMap(backend -> backend.interfaceIn(network).map(by -> trial(backend, by)).stream())
@@ -125,13 +125,16 @@ final class RouteChecks {
                 + " through another router, or not at all: make "
                 + (vrrp.isUsed() ? "the address that moves with the VIP" : "this host")
                 + " its default gateway; 'ip route get " + clients.getFirst() + "' there shows the way";
-        // Only a warning if it may be intended: a service may have no distant clients, and with ECMP the other router
-        // may be a peer.
+        // Report only a warning if the routing may be intended. A service may have no clients behind routers, and with
+        // ECMP the reply may have gone through a peer node.
         boolean mayBeIntended = othersComeBack || DISTANT.containsAll(clients) || (hasPeers && !vrrp.isUsed());
         return mayBeIntended ? warning(text) : problem(text);
     }
 
-    /** A reply that arrives on a client-side interface has bypassed this host's NAT. */
+    /**
+     * Whether the reply returned through this host. A reply that arrives on a client-facing interface does not count,
+     * because it has bypassed this host's NAT.
+     */
     private static boolean comesBack(Trial trial, Set<String> arrivedBy) {
         return arrivedBy.contains(trial.by())
                 || (!arrivedBy.isEmpty()

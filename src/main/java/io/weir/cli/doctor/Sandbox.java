@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/** Checks what systemd lets the service read, write and listen on (systemd.exec(5)). Reports only certain failures. */
+/** Checks what systemd lets the service read, write and listen on (systemd.exec(5)). If in doubt, reports nothing. */
 final class Sandbox {
 
     private static final Path CREDENTIALS = Path.of("/run/credentials");
@@ -33,7 +33,7 @@ final class Sandbox {
         this.canSwitchUser = !user.isEmpty() && test(user, "-r", Path.of("/"));
     }
 
-    /** Why the service cannot read a file. */
+    /** Returns the reason why the systemd service cannot read the file, or empty if it can. */
     Optional<String> unreadable(Path named) {
         Path file = resolve(named);
         if (isProvided(file)) {
@@ -50,11 +50,11 @@ final class Sandbox {
                         .filter(_ -> isDenied("-r", file)));
     }
 
-    /** Why the service cannot create or write a file. */
+    /** Returns the reason why the systemd service cannot create or write the file, or empty if it can. */
     Optional<String> unwritable(Path named) {
         Path file = resolve(named);
         if (isProvided(file) || ownDirectories().anyMatch(real(file)::startsWith)) {
-            return Optional.empty(); // systemd creates these and assigns them to the user
+            return Optional.empty(); // systemd creates these directories and makes the service's user their owner
         }
         return hiddenBy(file)
                 .or(() -> Optional.of("ProtectSystem").filter(_ -> isReadOnly(real(file))))
@@ -63,14 +63,14 @@ final class Sandbox {
                 .or(() -> denied(OwnFiles.nearestExisting(file)));
     }
 
-    /** Why the service's user may not write to an existing file or directory. */
+    /** Returns an error message if the path exists and the service's user may not write to it. */
     Optional<String> denied(Path path) {
         return Optional.of("the service's user " + user + " may not write to " + path
                         + ": give it to that user, or choose another place")
                 .filter(_ -> Files.exists(path) && isDenied("-w", path));
     }
 
-    /** Why the service cannot listen on a port of this host. */
+    /** Returns the reason why the systemd service cannot listen on the port, or empty if it can. */
     Optional<String> unavailable(ListeningAddress address) {
         if (user.isEmpty() || !address.isOfThisHost()) {
             return Optional.empty();
@@ -112,7 +112,7 @@ final class Sandbox {
                         .normalize();
     }
 
-    /** Whether the path is a credential or a bind mount, which is visible only inside the service. */
+    /** Whether systemd provides the path, as a credential or a bind mount that only the service can see. */
     private boolean isProvided(Path file) {
         return file.startsWith(CREDENTIALS)
                 || Stream.concat(paths("BindPaths"), paths("BindReadOnlyPaths")).anyMatch(file::startsWith);
@@ -173,7 +173,9 @@ final class Sandbox {
         }
     }
 
-    /** Tests access as the service's user, because parent directories, groups and ACLs all affect it. */
+    /**
+     * Tests access by running as the service's user. Mode bits alone would miss ACLs, groups and parent directories.
+     */
     private boolean isDenied(String access, Path file) {
         return canSwitchUser
                 && Stream.of(Stream.of(user), words("Group"), words("SupplementaryGroups"))

@@ -59,7 +59,7 @@ public final class ServiceChecks {
     }
 
     private static Stream<String> stoppers(Sandbox sandbox, Settings settings) {
-        // Before each start, the package creates the pin path, and assigns the default one to the service's user.
+        // Do not check the default pin path, because the systemd unit gives it to the service's user before each start.
         Stream<Path> pins = Stream.of(settings.pinPath()).filter(path -> !path.equals(Settings.DEFAULT.pinPath()));
         return Stream.of(
                         keyFiles(settings.control()).map(sandbox::unreadable),
@@ -70,8 +70,8 @@ public final class ServiceChecks {
     }
 
     /**
-     * Returns everything that the service could not do with these settings, even if it would still start. Empty if the
-     * service is not installed.
+     * Lists the files and ports in these settings that the systemd service cannot use, including those that would not
+     * prevent its start. Returns an empty list if the service is not installed.
      */
     public List<String> obstacles(Settings settings) {
         if (property("weir", "ExecStart").isEmpty()) {
@@ -83,11 +83,11 @@ public final class ServiceChecks {
     }
 
     private static Stream<String> unwritable(Sandbox sandbox, ControlPlane control) {
-        // keepalived may have created the FIFO.
+        // Check the notify FIFO only if it does not exist yet, because keepalived may have created it.
         return writtenFiles(control, Files::notExists).flatMap(file -> sandbox.unwritable(file).stream());
     }
 
-    /** The access log, the DNS cache, and the VRRP notify FIFO if it passes the filter. */
+    /** The files that a node writes: the access log, the DNS cache, and keepalived's FIFO if it passes the filter. */
     static Stream<Path> writtenFiles(ControlPlane control, Predicate<Path> fifoFilter) {
         Optional<Path> log =
                 Optional.of(control.accessLog()).filter(AccessLog::enabled).map(AccessLog::path);
@@ -99,7 +99,7 @@ public final class ServiceChecks {
         return new Sandbox(name -> property("weir", name), commands);
     }
 
-    /** Finds nothing if no service runs this file. */
+    /** Checks the systemd service. Returns no findings unless the service uses this configuration file. */
     public List<Finding> examine(Path file, Settings settings) {
         if (!runs(file)) {
             return List.of();

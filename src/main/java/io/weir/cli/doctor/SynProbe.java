@@ -7,8 +7,8 @@ import io.weir.node.host.TcpSegment;
 import java.nio.ByteBuffer;
 
 /**
- * A client's SYN, as a backend would receive it from the data path. Open and closed ports both reply, so it also works
- * for UDP backends.
+ * A TCP SYN from a simulated client to a backend. It also tests UDP backends, because a closed TCP port replies too,
+ * with an RST.
  *
  * @param port the client's port, which identifies the reply
  */
@@ -23,12 +23,15 @@ record SynProbe(IpAddress client, int port, Endpoint backend) {
         return packet(TcpSegment.SYN, sequence);
     }
 
-    /** An RST for the SYN with this sequence number, so that the backend does not retransmit its SYN-ACK. */
+    /** Builds an RST that aborts the probe's handshake, so that the backend does not retransmit its SYN-ACK. */
     byte[] reset(int sequence) {
         return packet(TcpSegment.RST, sequence + 1);
     }
 
-    /** Matches addresses and ports. A reply to an address that this host's NAT substituted proves nothing. */
+    /**
+     * Whether the packet is the reply to this probe. Addresses and ports must match exactly: if this host's NAT rewrote
+     * the probe's source, the reply says nothing about the backend's route to the client.
+     */
     boolean isAnsweredBy(ByteBuffer packet) {
         ByteBuffer expected = ByteBuffer.allocate(2 * client.bytes().length + 4)
                 .put(backend.address().bytes())

@@ -40,7 +40,7 @@ public final class VipChecks {
 
     private static final Duration POLL = Duration.ofMillis(100);
 
-    /** Long enough for the kernel to repeat its ARP request. */
+    /** The number of polls for an ARP reply. Together they last long enough for the kernel to repeat its request. */
     private static final int ANSWER_POLLS = 12;
 
     private final NetworkdChecks networkd = new NetworkdChecks(Path.of("/"), NetworkInterfaces::index);
@@ -63,7 +63,7 @@ public final class VipChecks {
             if (held.isPresent()) {
                 findings.add(good("this host has " + vip + " of " + proxy.name() + " on "
                         + held.get().interfaceName()));
-                if (fifo().isEmpty()) { // otherwise keepalived's file is checked, which also works on the backup
+                if (fifo().isEmpty()) { // with a notify FIFO, this check runs later, on the VIPs in keepalived.conf
                     networkd.of(vip, held.get().interfaceName(), HeldVips.speaksVrrp())
                             .ifPresent(findings::add);
                 }
@@ -132,7 +132,7 @@ public final class VipChecks {
                                 : "enable BFD on the router, and allow UDP port 3784"));
     }
 
-    /** The VIPs that no host answers for. Empty if no node runs, because that is normal before its start. */
+    /** Returns the VIPs for which no host answers ARP or NDP. Skipped while no node runs, when silence is normal. */
     private Set<IpAddress> unanswered() {
         if (PinLock.holder(desired.settings().pinPath()).isEmpty()) {
             return Set.of();
@@ -173,7 +173,7 @@ public final class VipChecks {
         return findings;
     }
 
-    /** Checks a keepalived that moves listener addresses but does not report to Weir, as after a manual migration. */
+    /** Checks a keepalived that manages VIPs but has no notify FIFO to Weir, as is common after a manual migration. */
     List<Finding> compareWithoutFifo(KeepalivedFile file) {
         boolean hasWildcardListener = desired.proxies().stream()
                 .anyMatch(proxy -> proxy.listen().address().isEmpty());
@@ -275,7 +275,7 @@ public final class VipChecks {
                                 + ", and take it out of the network configuration"));
     }
 
-    /** Checks that the firewall accepts VRRP adverts. An instance uses the family of its first address. */
+    /** Checks that the firewall accepts VRRP adverts. An instance's first VIP decides between IPv4 and IPv6. */
     private static Stream<Finding> adverts(KeepalivedFile file) {
         Obstacles obstacles = Obstacles.ofThisHost();
         return file.interfaces().entrySet().stream()

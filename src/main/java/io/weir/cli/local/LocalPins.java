@@ -29,7 +29,7 @@ import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** The node and the data path under a pin path of this host. */
+/** Accesses a node of this host directly, through the BPF objects pinned under {@code pinPath}. */
 record LocalPins(Path pinPath) implements PinnedNode {
 
     @Override
@@ -69,7 +69,8 @@ record LocalPins(Path pinPath) implements PinnedNode {
     @Override
     public List<String> detach(boolean force) {
         return Failures.ofKernel(() -> {
-            // Check the VIPs before taking the lock, because the operator must hand them over before stopping weir.
+            // If a node is running, report held VIPs first. Taking the lock would fail and tell the operator to stop
+            // the node, but the VIPs must be handed over before that.
             if (!force && PinLock.holder(pinPath).isPresent()) {
                 requireNoVips();
             }
@@ -79,7 +80,7 @@ record LocalPins(Path pinPath) implements PinnedNode {
                 }
                 new Announcements(pinPath).withdraw();
                 List<String> done = Detach.everythingUnder(pinPath);
-                ReloadRecord.open(ReloadRecord.of(pinPath)).remove(); // left by a node that was killed
+                ReloadRecord.open(ReloadRecord.of(pinPath)).remove(); // a killed node leaves this file behind
                 RuntimeFile.removeAfterDetach(pinPath);
                 return done;
             }

@@ -58,7 +58,7 @@ public final class LocalServices implements CommandServices {
     private final WarmUp warmUp = new WarmUp();
     private final Map<Desired, TrialLoad> trials = new IdentityHashMap<>();
 
-    /** A warning for each client list whose file was unusable at startup. */
+    /** A warning for each file of allowed or denied client addresses that was unusable at startup. */
     private List<String> listWarnings = List.of();
 
     @Override
@@ -113,8 +113,8 @@ public final class LocalServices implements CommandServices {
     }
 
     /**
-     * Like {@link #check}, but reports a configuration that exceeds the data path's capacity as a refusal instead of
-     * throwing, so that the doctor's other checks still run.
+     * Like {@link #check}, but does not throw if the configuration is too large for the data path. The error is
+     * returned in the result instead, so that the other checks of {@code weir doctor} still run.
      */
     Configuration loadForDoctor(Path file) {
         Configuration read = Failures.ofConfig(() -> NextStart.of(load(file), file));
@@ -155,8 +155,8 @@ public final class LocalServices implements CommandServices {
     }
 
     /**
-     * Adds the capacity error as a refusal, unless there are refusals already. Those take precedence, because a start
-     * reports them first, and because they give the line number if there are too many SNI routes.
+     * Adds the error that the data path is too small, unless the configuration already has errors. Existing errors take
+     * precedence, because a start reports them first, and because they name the line if there are too many SNI routes.
      */
     private static Configuration refusedFor(String shortage, Configuration read) {
         return read.refusals().isEmpty()
@@ -243,7 +243,8 @@ public final class LocalServices implements CommandServices {
             if (desired.settings().control().adminApi().enabled()) {
                 AdminServer.requireFiles(desired.settings().control().adminApi());
             }
-            // Load the admin server's classes in parallel: a processor is idle while the kernel zeroes the maps.
+            // Load the admin server's classes in the background, using a CPU that is idle while the kernel zeroes the
+            // maps.
             CompletableFuture<Void> classes =
                     desired.settings().control().adminApi().enabled()
                             ? CompletableFuture.runAsync(
@@ -251,7 +252,7 @@ public final class LocalServices implements CommandServices {
                                     Thread.ofPlatform().name("weir-warm-up").daemon()::start)
                             : CompletableFuture.completedFuture(null);
             Node node = started(request);
-            classes.exceptionally(_ -> null).join(); // a failure will be reported when the server starts
+            classes.exceptionally(_ -> null).join(); // ignore errors here; they recur when the admin server starts
             if (!listWarnings.isEmpty()) {
                 node.reloads().failed(ReloadCounts.Result.REFUSED, listWarnings);
             }
@@ -266,7 +267,7 @@ public final class LocalServices implements CommandServices {
         try {
             return Node.start(request.desired(), request.file());
         } catch (RefusedException refused) {
-            Optional<Path> again = request.file().filter(Files::isRegularFile); // a pipe can be read only once
+            Optional<Path> again = request.file().filter(Files::isRegularFile); // a pipe cannot be read a second time
             if (refused.hosts().isEmpty() || again.isEmpty()) {
                 throw refused;
             }

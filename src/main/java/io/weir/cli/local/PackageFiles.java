@@ -13,14 +13,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Generates the package's manual pages, its shell completion, and the key reference in its configuration file. The
- * package build runs it.
+ * Generates files for the Debian package at build time: the manual pages, the shell completion, and the list of
+ * configuration keys that is appended to the default configuration file.
  */
 public final class PackageFiles {
 
     private PackageFiles() {}
 
-    /** @param arguments the output directory, and the configuration file to append the key reference to */
+    /** @param arguments the output directory, and the configuration file to which the list of keys is appended */
     public static void main(String[] arguments) throws IOException {
         Path directory = Files.createDirectories(Path.of(arguments[0]));
         PrintWriter nowhere = new PrintWriter(Writer.nullWriter());
@@ -53,7 +53,7 @@ public final class PackageFiles {
                 .toString();
     }
 
-    /** The key reference: an EDN comment with a line for each key. */
+    /** Describes all configuration keys as an EDN comment, with one line per key. */
     static String explanation() {
         StringBuilder text = new StringBuilder();
         KeyTable.all().forEach((heading, rows) -> {

@@ -24,9 +24,9 @@ public final class BackupNote {
                     : Optional.of("this node is the backup: the traffic is on the other node, so ask there");
         } catch (CommandFailure failed) {
             if (failed.exitCode() == ExitCode.UNREACHABLE) {
-                throw failed; // fail now, or the command's own request would wait for the timeout again
+                throw failed; // rethrow, or the command would wait for the same timeout again on its next request
             }
-            return Optional.empty(); // the command's own request reports the error
+            return Optional.empty(); // the command's next request will hit the same error and report it
         }
     }
 }

@@ -45,9 +45,7 @@ public final class ConfigurationSummary {
         return routes == 0 ? "" : " with " + Plural.of(routes, "SNI route");
     }
 
-    /**
-     * On a host with IP forwarding, warns of listeners without an address, because they also capture routed traffic.
-     */
+    /** Warns of listeners without an address if IP forwarding is on, because they also capture routed traffic. */
     public static List<String> warnings(Desired desired) {
         return forwardsPackets()
                 ? desired.proxies().stream()
@@ -77,7 +75,7 @@ public final class ConfigurationSummary {
                     return true;
                 }
             } catch (IOException absent) {
-                // the kernel does not support this address family
+                // The file is missing if the kernel does not support this address family.
             }
         }
         return false;

@@ -61,7 +61,7 @@ public final class ConnectionPrinter {
             this.width = heading.length();
         }
 
-        /** Hides the column until a row matches. */
+        /** Hides the column until a row is printed for which {@code needed} is true. */
         Column onlyIf(Predicate<ConnectionView> needed) {
             neededBy = needed;
             visible = false;
@@ -108,7 +108,6 @@ public final class ConnectionPrinter {
         return !out.checkError();
     }
 
-    /** Closes the JSON array. */
     public void finish() {
         if (json) {
             out.println(printed == 0 ? "[ ]" : " ]");
@@ -117,7 +116,7 @@ public final class ConnectionPrinter {
 
     private String table(List<ConnectionView> rows) {
         columns.forEach(column -> column.visible |= rows.stream().anyMatch(column.neededBy));
-        vip.visible = !proxy.visible; // the pinned flow table has no proxy names
+        vip.visible = !proxy.visible; // show the VIP if proxy names are unknown, as when reading the BPF maps directly
         List<Column> wanted = columns.stream().filter(column -> column.visible).toList();
         List<List<String>> lines = new ArrayList<>();
         if (!wanted.equals(shown)) {

@@ -29,7 +29,7 @@ public final class DrainRows {
         }
     }
 
-    /** The largest number of remaining connections, and the peers that have not reported a count yet. */
+    /** Describes what the drains are waiting for: open connections, and peers that have not reported a count yet. */
     public static String remaining(List<DrainView> drains) {
         long remaining =
                 drains.stream().mapToLong(DrainView::currentConnections).max().orElse(0);

@@ -18,7 +18,8 @@ import java.io.PrintWriter;
 import java.util.List;
 
 /**
- * The output of {@code weir status} for a running node. It keeps the admin API's responses as JSON, so that {@code --json} prints unknown fields too.
+ * The output of {@code weir status} for a running node. It keeps the admin API's responses as JSON, so that
+ * {@code --json} also prints fields that newer nodes add.
  *
  * @param status the response of {@code GET status}
  * @param targets the JSON of a {@link TargetRow} for each target
@@ -49,7 +50,7 @@ public record NodeStatus(
                 cluster.answer());
     }
 
-    /** The status as JSON: the fields of {@link io.weir.cli.StatusView}, and those that only a node has. */
+    /** Returns the status as JSON. It has the fields of {@link io.weir.cli.StatusView}, plus those of the admin API. */
     public ObjectNode json() {
         ObjectNode node = ((ObjectNode) status).deepCopy();
         ObjectNode json = JsonNodeFactory.instance.objectNode();
@@ -60,14 +61,14 @@ public record NodeStatus(
         json.set("drains", drains);
         json.set("failures", failures.isArray() ? failures : json.arrayNode());
         json.set("verdicts", node.remove("verdicts"));
-        json.set("hellos", node.has("hellos") ? node.remove("hellos") : json.arrayNode()); // earlier versions have none
+        json.set("hellos", node.has("hellos") ? node.remove("hellos") : json.arrayNode()); // older nodes omit it
         json.set("obstacles", node.remove("obstacles"));
         json.set("outages", node.has("outages") ? node.remove("outages") : json.arrayNode());
         json.set("node", node);
         return json;
     }
 
-    /** Prints problems first, then pools, then details. Attached interfaces are listed only if verbose. */
+    /** Prints problems first, then the targets, then details. Attached interfaces are listed only if verbose. */
     public void print(PrintWriter out, boolean verbose) {
         StatusView node = ViewReader.read(status, StatusView.class);
         out.println("weir " + node.version() + " at " + url + ", up " + TextFormat.duration(node.uptimeMs()));

@@ -7,7 +7,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Prints the status of a pinned data path. */
 public final class PinnedStatusPage {
 
     private PinnedStatusPage() {}

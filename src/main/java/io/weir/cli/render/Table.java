@@ -16,7 +16,7 @@ public final class Table {
     /** The usual width of a terminal, which also keeps lines of a log readable. */
     public static final int WIDTH = 80;
 
-    /** The narrowest column for wrapped text. In a narrower one, each line would have a single word. */
+    /** The minimum width of a wrapped column. With less, each line would hold only one word. */
     private static final int MIN_TEXT_WIDTH = 24;
 
     private static final String GAP = "  ";
@@ -37,7 +37,6 @@ public final class Table {
         rows.add(row);
     }
 
-    /** Adds one row for each item. */
     public <T> Table rows(Collection<T> items, Function<T, List<?>> cells) {
         items.forEach(item -> row(cells.apply(item).toArray()));
         return this;
@@ -52,7 +51,7 @@ public final class Table {
     }
 
     public void print(PrintWriter out) {
-        out.println(String.join("\n", lines())); // each println is a system call
+        out.println(String.join("\n", lines())); // join the lines first, because each println is a system call
     }
 
     /** Prints the table with its last column wrapped, so that lines are not longer than {@link #WIDTH}. */

@@ -30,12 +30,14 @@ public record TargetRow(
         Optional<VolumeView> volume,
         long failed) {
 
-    /** The proxy's name and the target's id. */
     List<String> key() {
         return List.of(proxyName, health.targetId());
     }
 
-    /** Flattens the response of {@code GET health} into rows. They stay JSON, so that {@code --json} prints unknown fields too. */
+    /**
+     * Flattens the response of {@code GET health} into one row per target. The rows stay JSON, so that {@code --json}
+     * also prints fields that newer nodes add.
+     */
     public static JsonNode json(Iterable<JsonNode> health) {
         ArrayNode rows = JsonNodeFactory.instance.arrayNode();
         for (JsonNode proxy : health) {

@@ -21,7 +21,6 @@ import java.util.concurrent.TimeUnit;
  */
 public final class Terminal implements AutoCloseable {
 
-    /** xterm control sequences, which compatible terminals also support. */
     private static final String ENTER_PAGE = "\u001b[?1049h\u001b[?25l";
 
     private static final String LEAVE_PAGE = "\u001b[?25h\u001b[?1049l";
@@ -83,11 +82,10 @@ public final class Terminal implements AutoCloseable {
                 keys.add(key);
             }
         } catch (IOException gone) {
-            // the input is closed
+            // The input was closed, so there are no more keys to read.
         }
     }
 
-    /** The current size of the window. */
     public Size size() {
         return stty(List.of("size"))
                 .map(text -> text.split(" "))
@@ -96,10 +94,10 @@ public final class Terminal implements AutoCloseable {
                 .orElse(DEFAULT_SIZE);
     }
 
-    /** @param lines the page, which must fit the current size */
+    /** Redraws the screen. The lines must fit the current window size. */
     public void draw(List<String> lines) {
         StringBuilder page = new StringBuilder(
-                TOP_LEFT); // erase before writing: erasing after a full-width line would remove its last character
+                TOP_LEFT); // erase each line first: erasing after a full-width line removes its last character
         for (int i = 0; i < lines.size(); i++) {
             page.append(i == 0 ? "" : "\r\n").append(REST_OF_LINE).append(ControlCharacters.replaceAll(lines.get(i)));
         }

@@ -5,14 +5,13 @@ import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Formats values for tables and messages. */
 public final class TextFormat {
 
     private static final String UNITS = " kMGTPE";
 
     private TextFormat() {}
 
-    /** Three digits and a decimal prefix, as in {@code 12.3 k}. */
+    /** Formats a number with up to three digits and an SI prefix, as in {@code 12.3 k}. */
     static String count(double number) {
         double scaled = number;
         int unit = 0;
@@ -25,7 +24,7 @@ public final class TextFormat {
                 + (unit == 0 ? "" : " " + UNITS.charAt(unit));
     }
 
-    /** The two largest units, as in {@code 5 min 3 s}. */
+    /** Formats a duration with its two largest units, as in {@code 5 min 3 s}. */
     public static String duration(long millis) {
         long seconds = millis / 1000;
         if (seconds < 60) {

@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * One page of {@code weir top}: the traffic between two samples. The components are the fields of {@code --json}.
+ * One page of {@code weir top}: the traffic between two samples. With {@code --json}, this record is printed as it is.
  *
  * @param failedWithoutTargetPerSec by proxy, the rate of connections that failed before a target was chosen
  */
@@ -27,7 +27,7 @@ public record TopFrame(List<TopRow> targets, Map<String, Double> failedWithoutTa
 
     private static final TargetRow NEW_TARGET = ViewReader.read(MissingNode.getInstance(), TargetRow.class);
 
-    /** The counters at one time. */
+    /** A snapshot of the traffic counters. */
     public record Sample(long nanos, List<TargetRow> targets, Map<String, Long> failedWithoutTarget) {
 
         public static Sample at(NodeClient node) {
@@ -42,7 +42,7 @@ public record TopFrame(List<TopRow> targets, Map<String, Double> failedWithoutTa
         }
     }
 
-    /** The traffic between two samples. A target that is in several groups of a proxy has one row. */
+    /** Computes the rates between two samples. A target that several routes of one proxy use gets one row. */
     public static TopFrame between(Sample before, Sample now) {
         Map<List<String>, TargetRow> old = new HashMap<>();
         before.targets().forEach(row -> old.putIfAbsent(row.key(), row));
@@ -64,13 +64,7 @@ public record TopFrame(List<TopRow> targets, Map<String, Double> failedWithoutTa
         return new TopFrame(targets.stream().sorted(comparator).toList(), failedWithoutTargetPerSec);
     }
 
-    /**
-     * Formats the page.
-     *
-     * @param head the first line
-     * @param width the maximum line length
-     * @param height the maximum number of lines
-     */
+    /** Formats the page to fit {@code width} columns and {@code height} lines, with {@code head} as the first line. */
     public List<String> lines(String head, TopRow.Order order, boolean reversed, int width, int height) {
         List<TopRow> sorted = sorted(order, reversed).targets;
         int shown = Math.min(sorted.size(), Math.max(1, height - OTHER_LINES));

@@ -6,9 +6,9 @@ import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
 /**
- * One row of {@code weir top}: a target's traffic in one proxy. The components are the fields of {@code --json}.
+ * One row of {@code weir top}: a target's traffic in one proxy. With {@code --json}, it is printed as it is.
  *
- * @param effectiveWeight the weight in the first of the proxy's groups that has the target
+ * @param effectiveWeight the target's current weight; if several routes use the target, the first one counts
  * @param reason the reason for that weight
  * @param active the number of open connections
  * @param packetsPerSec the packet rate of both directions together
@@ -25,7 +25,6 @@ public record TopRow(
         double bytesToTargetPerSec,
         double bytesToClientPerSec) {
 
-    /** The order of the rows. */
     public enum Order {
         NEW(Comparator.comparingDouble(TopRow::openedPerSec).reversed()),
         ACTIVE(Comparator.comparingLong(TopRow::active).reversed()),
@@ -39,12 +38,12 @@ public record TopRow(
             this.comparator = comparator;
         }
 
-        /** Breaks ties by name, so that rows with equal values keep their places from page to page. */
+        /** Compares rows, and breaks ties by name, so that equal rows do not swap places at each refresh. */
         Comparator<TopRow> comparator() {
             return comparator.thenComparing(TopRow::proxyName).thenComparing(TopRow::targetId);
         }
 
-        /** The key that selects this order. */
+        /** The keyboard key that selects this sort order. */
         public char key() {
             return Character.toLowerCase(name().charAt(0));
         }

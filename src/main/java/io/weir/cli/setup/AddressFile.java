@@ -9,7 +9,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** {@code /etc/weir/addresses}: the addresses of a single node. Its systemd unit passes the file to {@code ip -batch} before each start. */
+/**
+ * The file {@code /etc/weir/addresses}, which lists the VIPs of a node without a peer. The systemd unit passes the file
+ * to {@code ip -batch} before each start.
+ */
 final class AddressFile {
 
     private static final Pattern LINE = Pattern.compile("address replace (\\S+ dev \\S+).*");
@@ -29,7 +32,7 @@ final class AddressFile {
                 .toList();
     }
 
-    /** A deprecated IPv6 address is not chosen for the host's own connections. */
+    /** Formats the file. IPv6 VIPs get preferred_lft 0, so that the host does not use them as source addresses. */
     static String text(List<String> addresses) {
         return "# Written by `weir setup`. weir.service runs these lines with `ip -batch` before each start.\n"
                 + addresses.stream()

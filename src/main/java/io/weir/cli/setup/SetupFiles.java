@@ -62,11 +62,7 @@ public final class SetupFiles {
         this(etc, setup.configuration(), Optional.of(setup), Optional.empty(), serviceGroup);
     }
 
-    /**
-     * Creates the files of a node that joins a cluster.
-     *
-     * @param setup the cluster's setup options; empty if only Weir's own files can be written
-     */
+    /** Creates the files of a node that joins a cluster. Without {@code setup}, only Weir's own files are created. */
     public SetupFiles(Path etc, String configuration, Optional<Setup> setup, String keys) {
         this(etc, configuration, setup, Optional.of(keys), SetupHost.SERVICE_GROUP);
     }
@@ -74,7 +70,8 @@ public final class SetupFiles {
     /**
      * Creates the files of a host on which Weir replaces another load balancer.
      *
-     * @param fixedAddresses this host's static addresses, which the master would also add if a proxy used them
+     * @param fixedAddresses this host's static addresses. Using one as a VIP is risky, as the VRRP master would add it
+     *     too.
      */
     SetupFiles(
             Path etc,
@@ -125,7 +122,7 @@ public final class SetupFiles {
         this.isKeyringDenied = isKeptOrMade && isKeyringDenied(keyring, serviceGroup);
     }
 
-    /** Whether the service may not read a file, such as one that root copied from another host. */
+    /** Whether the service's group cannot read the keyring, as happens when root copies it from another host. */
     private static boolean isKeyringDenied(Path file, String serviceGroup) {
         try {
             GroupPrincipal group =
@@ -141,7 +138,7 @@ public final class SetupFiles {
     /**
      * Validates the new configuration as {@code weir check} does.
      *
-     * @throws CommandFailure with its errors
+     * @throws CommandFailure if the configuration has errors
      */
     public void requireValid(CommandServices services) {
         Draft configuration = drafts.getFirst();
@@ -183,7 +180,8 @@ public final class SetupFiles {
 
     private void findWarnings(CommandServices services, Desired desired) {
         warnings.clear();
-        // A joining host serves the cluster's current revision, which may differ from the file that it has received.
+        // Skip these warnings on a host that joins a cluster. It will run the cluster's current configuration, which
+        // may differ from the file that it received.
         if (replacedProgram.isPresent() && keys.isEmpty()) {
             services.risksOnHost(desired).forEach(risk -> warnings.add("warning: " + risk));
         }
@@ -205,7 +203,10 @@ public final class SetupFiles {
         }
     }
 
-    /** The risks of an imported configuration, and whether a stored revision overrides the new file. Call {@link #requireValid} first. */
+    /**
+     * Returns warnings about the new configuration, for example that a stored revision will override the file. Call
+     * {@link #requireValid} first.
+     */
     public List<String> warnings() {
         return List.copyOf(warnings);
     }

@@ -66,14 +66,14 @@ public final class SetupHost implements Network {
         });
     }
 
-    /** On Debian, BIRD's user owns /etc/bird. This is the only directory of another user that Weir writes to. */
+    /** Whether this is /etc/bird, owned by the user bird as on Debian. Weir writes to no other user's directory. */
     private static boolean isBirds(Path directory) throws IOException {
         return directory.endsWith("bird")
                 && Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)
                 && Files.getOwner(directory).getName().equals("bird");
     }
 
-    /** Writes a file without keeping a copy. */
+    /** Writes a file without backing up its previous content. */
     public static void writeRecord(Path file, String text) {
         written(file, () -> OwnFiles.replace(file, text, OwnFiles.FOR_ALL));
     }
@@ -102,9 +102,7 @@ public final class SetupHost implements Network {
         return String.valueOf(file.getFileName());
     }
 
-    /**
-     * Backs up a file with its owner and permissions, because it may contain a password. Overwrites no earlier backup.
-     */
+    /** Backs up a file, keeping its owner and mode because it may hold a password. Never overwrites a backup. */
     private static void keep(Path file) throws IOException {
         Path copy = placeOfCopy(file);
         if (!Files.exists(copy)) {
@@ -112,7 +110,7 @@ public final class SetupHost implements Network {
         }
     }
 
-    /** The path for a file's backup: an existing identical backup, or the first free name. */
+    /** Returns the path for a file's backup: an existing backup with the same content, or else an unused name. */
     static Path placeOfCopy(Path file) {
         return firstCopy(file, copy -> isIdentical(file, copy));
     }
@@ -133,7 +131,7 @@ public final class SetupHost implements Network {
         }
     }
 
-    /** Writes a file that only root and the service may read. Keeps a backup of different earlier content. */
+    /** Writes a file that only root and the service may read. If the content changes, backs up the old file. */
     public static void writeSecret(Path file, String text) {
         written(file, () -> {
             if (Files.exists(file) && !Files.readString(file).equals(text)) {
@@ -145,10 +143,10 @@ public final class SetupHost implements Network {
                         file,
                         "posix:group",
                         file.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByGroupName(SERVICE_GROUP));
-                // The previous file may have had stricter permissions, which replace() keeps.
+                // Set the mode explicitly, because replace() keeps the old file's mode, which may be stricter.
                 Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r-----"));
             } catch (UserPrincipalNotFoundException noPackage) {
-                // Without the package, Weir runs as root or as another user.
+                // The group "weir" exists only if the package is installed. Without it, the file keeps its group.
             }
         });
     }
@@ -171,7 +169,7 @@ public final class SetupHost implements Network {
         void run() throws IOException;
     }
 
-    /** Java has no exception type for ENOSPC. */
+    /** Checks the free space directly, because Java has no exception type for ENOSPC. */
     private static boolean isDiskFull(Path file) {
         return OwnFiles.nearestExisting(file).toFile().getUsableSpace() == 0;
     }

@@ -23,8 +23,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Asks for the values that the options of {@code weir setup} omit, until the setup is valid. An invalid option ends the
- * command.
+ * Prompts for the values that were not given as options of {@code weir setup}, until the setup is valid. An invalid
+ * answer is asked for again, but an invalid option ends the command.
  */
 public final class SetupQuestions {
 
@@ -38,8 +38,8 @@ public final class SetupQuestions {
     private final Map<Part, List<String>> answers = new EnumMap<>(Part.class);
 
     /**
-     * @param defaults the values without an option or an answer
-     * @param parser throws if a word is invalid
+     * @param defaults the values to use if the user gives neither an option nor an answer
+     * @param parser validates one value, and throws if it is invalid
      */
     private record Question(
             String option, String text, List<String> defaults, boolean takesSeveral, Consumer<String> parser) {
@@ -88,7 +88,7 @@ public final class SetupQuestions {
         }
     }
 
-    /** The options for which there is no question. */
+    /** The options of {@code weir setup} that the user is never prompted for. */
     public record Unasked(
             String name, boolean unicast, Mode mode, List<String> sources, Optional<SetupRequest.Peering> peering) {}
 
@@ -105,7 +105,7 @@ public final class SetupQuestions {
      */
     public Setup setup(Consumer<Setup> check) {
         Stream.of(Part.values()).forEach(this::requireReadableOption);
-        sources(); // fails before the first question
+        sources(); // called only to report an invalid source address before the first prompt
         if (isUnset(Part.VIPS) || isUnset(Part.TARGETS)) {
             Stream.of(Part.VIPS, Part.PORTS, Part.PROTOCOL, Part.TARGETS, Part.PEER)
                     .filter(this::isUnset)
@@ -129,7 +129,7 @@ public final class SetupQuestions {
             if (suspects.isEmpty()) {
                 throw new CommandFailure(ExitCode.USAGE, refusal.lines());
             }
-            // While the same error repeats, cycle through the answers that may cause it.
+            // If the same error occurs again, prompt for the next of the values that may have caused it.
             repeats = refusal.equals(last) ? repeats + 1 : 0;
             last = refusal;
             refusal.lines().forEach(out::println);
@@ -172,7 +172,10 @@ public final class SetupQuestions {
         return options.getOrDefault(part, List.of()).isEmpty();
     }
 
-    /** The interface is asked for only if it cannot be derived from the host's addresses. */
+    /**
+     * Whether the user may be prompted to correct this value after an error. That includes the interface, which is
+     * prompted for only if it cannot be derived from the host's addresses.
+     */
     private boolean mayCorrect(Part part) {
         return answers.containsKey(part) || (part == Part.INTERFACE && isUnset(part) && !answers.isEmpty());
     }
@@ -182,7 +185,7 @@ public final class SetupQuestions {
                 .getOrDefault(part, Question.of(part).defaults());
     }
 
-    /** An empty answer keeps the current value. */
+    /** Prompts for one value. An empty answer keeps the current value. */
     private void ask(Part part) {
         Question question = Question.of(part);
         List<String> before = words(part);
@@ -206,7 +209,7 @@ public final class SetupQuestions {
         }
     }
 
-    /** Without a terminal, the error names an option that has no default. */
+    /** Creates the error for input that has ended. If nothing was answered, the error names a required option. */
     private CommandFailure unanswered(Question question) {
         Question missing = question.defaults().isEmpty() ? question : Question.of(Part.TARGETS);
         return new CommandFailure(
@@ -263,7 +266,7 @@ public final class SetupQuestions {
                 .map(SetupQuestions::address);
     }
 
-    /** Explains a prefix length, because users copy addresses from the output of {@code ip address}. */
+    /** Parses an address. A prefix length gets a helpful error, because users copy from {@code ip address}. */
     private static IpAddress address(String word) {
         if (word.matches(".+/[0-9]+")) {
             throw new IllegalArgumentException("'" + word + "' has a prefix length: write the address alone, "

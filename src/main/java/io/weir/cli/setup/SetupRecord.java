@@ -28,7 +28,7 @@ final class SetupRecord {
 
     private static final String HEADER = "weir-setup 1";
 
-    /** Root acts on these lines, so they may name only the files and services that setup knows. */
+    /** The only files that the record may name. They are restricted because the undo runs as root. */
     private static final String FILES =
             "(weir/weir\\.edn|weir/keyring|weir/addresses|keepalived/keepalived\\.conf|bird/bird\\.conf)";
 
@@ -87,7 +87,7 @@ final class SetupRecord {
         return etc.resolve("weir/setup-record");
     }
 
-    /** The copy of each changed file; empty if setup has created the file. */
+    /** Maps each changed file to its backup, which is empty if setup created the file. */
     Map<Path, Optional<Path>> copies() {
         return Collections.unmodifiableMap(copies);
     }

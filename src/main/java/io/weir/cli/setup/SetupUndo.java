@@ -18,8 +18,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * {@code weir setup --undo}: restores the files of a {@link SetupRecord}, and the services that read them. keepalived and BIRD stop
- * first and start last, so that a peer has the VIPs meanwhile.
+ * Implements {@code weir setup --undo}, which restores the files and services listed in a {@link SetupRecord}. It stops
+ * keepalived and BIRD first and starts them last, so that a peer holds the VIPs in the meantime.
  */
 public final class SetupUndo {
 
@@ -28,7 +28,7 @@ public final class SetupUndo {
     private final List<List<String>> before = new ArrayList<>();
     private final List<List<String>> after = new ArrayList<>();
 
-    /** @throws CommandFailure if there is nothing to undo, or a copy is missing */
+    /** @throws CommandFailure if there is nothing to undo, or a backup file is missing */
     public SetupUndo(Path etc) {
         this.etc = etc;
         this.record = SetupRecord.read(etc);
@@ -65,7 +65,7 @@ public final class SetupUndo {
                 .getOrDefault(addresses, Optional.of(addresses))
                 .map(AddressFile::read)
                 .orElse(List.of());
-        // Unlike a delete, a flush succeeds even if the service never added the address.
+        // Use "ip address flush", because "ip address delete" fails if the service never added the address.
         AddressFile.read(addresses).stream()
                 .filter(address -> !kept.contains(address))
                 .forEach(address -> before.add(List.of(("ip address flush to " + address).split(" "))));
@@ -79,7 +79,7 @@ public final class SetupUndo {
         return etc.resolve(daemon).resolve(daemon + ".conf");
     }
 
-    /** Whether the file exists after the undo. */
+    /** Whether the file will still exist after the undo, which is the case unless setup created it. */
     private boolean hasCopy(Path file) {
         return record.copies().getOrDefault(file, Optional.of(file)).isPresent();
     }
@@ -105,9 +105,9 @@ public final class SetupUndo {
     }
 
     /**
-     * Runs all steps. A failed command does not stop the others, because a half-restored host would serve no clients.
+     * Runs all steps of the undo. It continues after a failed command, because a half-restored host serves no clients.
      *
-     * @param runsCommands false if the files are not in /etc, so that no service reads them
+     * @param runsCommands false to restore only the files, because they are outside /etc and no service reads them
      * @return the exit code
      */
     public int run(CommandServices services, boolean runsCommands, PrintWriter out) {
@@ -135,7 +135,10 @@ public final class SetupUndo {
         return ExitCode.DONE;
     }
 
-    /** Uses only renames, which keep owner and permissions, and follow no symlink in the directory of BIRD's user. */
+    /**
+     * Restores a file from its backup by renaming. A rename keeps owner and permissions, and does not follow a symlink
+     * that BIRD's user may have placed in its own directory.
+     */
     private static void restore(Path file, Optional<Path> copy) {
         try {
             if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {

@@ -39,7 +39,7 @@ public final class Switchover {
         this.network = services.network();
     }
 
-    /** @throws CommandFailure if the file cannot be read, or its own program would refuse it */
+    /** @throws CommandFailure if the file is unreadable, or is invalid for the load balancer it was written for */
     public static Import read(CommandServices services, Path file, Optional<Dialect> dialect) {
         try {
             return Import.of(file, dialect, host(services));
@@ -52,7 +52,7 @@ public final class Switchover {
         return new Import.Host(services.network().hostName(), services::environment, services::errors);
     }
 
-    /** The files for a host that imports its own services, alone or in a pair. */
+    /** Creates the files for a host that imports its old load balancer's configuration, with or without a peer. */
     public SetupFiles files(Optional<IpAddress> peer, boolean isShared) {
         Map<String, String> settings = new LinkedHashMap<>();
         settings.put("dns-cache-path", "\"/var/lib/weir/dns\"");
@@ -75,7 +75,10 @@ public final class Switchover {
                         .orElse(List.of()));
     }
 
-    /** This host's addresses, except those that keepalived moves and its address in the cluster, which {@code weir-vips} skips. */
+    /**
+     * Returns this host's static addresses. It leaves out keepalived's VIPs, and also this node's cluster address,
+     * because the {@code weir-vips} script never moves that address.
+     */
     private List<IpAddress> fixedAddresses(IpAddress peer) {
         List<IpAddress> moving = vrrp.map(VrrpFile::addresses).orElse(List.of());
         Optional<IpAddress> inCluster = network.addressTowards(peer, moving);
@@ -96,7 +99,7 @@ public final class Switchover {
                 etc, configuration, vrrp.map(VrrpFile::text), hasPeer, keys, imported.dialect(), fixedAddresses);
     }
 
-    /** The seeds list both hosts, because a host that joins later gets a copy of this file. */
+    /** Lists both hosts as cluster seeds, because a host that joins later gets a copy of this configuration. */
     private String seeds(IpAddress peer) {
         Optional<IpAddress> own =
                 network.addressTowards(peer, vrrp.map(VrrpFile::addresses).orElse(List.of()));
@@ -111,7 +114,7 @@ public final class Switchover {
                 .collect(Collectors.joining(" "));
     }
 
-    /** The next steps after {@link #files(Optional, boolean)}. */
+    /** Returns the instructions to print for the operator after the files have been written. */
     public List<String> steps(Optional<IpAddress> peer, boolean isShared) {
         if (peer.isEmpty()) {
             return steps("If this host is one of a pair, run 'weir setup --undo' and repeat this with --peer ADDRESS,"
@@ -147,7 +150,7 @@ public final class Switchover {
         return steps;
     }
 
-    /** keepalived stops first, so that a peer has the VIPs while no program serves them here. */
+    /** The commands that switch to Weir. keepalived is stopped first, so that a peer holds the VIPs meanwhile. */
     private List<String> switchCommands() {
         List<String> commands = new ArrayList<>();
         vrrp.ifPresent(_ -> commands.add("systemctl stop keepalived"));

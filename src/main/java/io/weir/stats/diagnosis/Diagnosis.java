@@ -35,7 +35,7 @@ public record Diagnosis(
         return FailureCount.of(counts, snapshot.proxyNames(), snapshot.targets());
     }
 
-    /** Describes a failure, using the data path's reason if that is more specific than the kind. */
+    /** Describes a failed connection, using the data path's drop reason if that is more specific than the failure. */
     public String meaning(FailedConnection failed) {
         return failed.reason()
                 .filter(_ -> failed.failure() == Failure.NO_TARGET)
@@ -60,7 +60,7 @@ public record Diagnosis(
                 .orElse(failure.meaning());
     }
 
-    /** The recent failures of this client on this listener, one line for each target and kind. */
+    /** Describes the client's recent failed connections to the VIP, with one line per target and kind of failure. */
     private List<String> recentFailures(Question question) {
         Instant since = Instant.now().minus(RECENT);
         ConnectionFilter filter = new ConnectionFilter(
@@ -84,16 +84,12 @@ public record Diagnosis(
                 .toList();
     }
 
-    /**
-     * Explains how a connection would be handled.
-     *
-     * @param nameOf returns a peer's display name
-     */
+    /** Explains how a connection would be handled. {@code nameOf} returns a peer's display name. */
     public Explanation explain(Question question, Function<NodeId, String> nameOf) {
         Snapshot snapshot = snapshots.get();
         int routeInterface = inspection.interfaceTo(question.client()).orElse(0);
-        // A listener without an address matches by interface, so assume that the client arrives on the interface of the
-        // route back to the client.
+        // A listener without an address matches by ingress interface, which is unknown here. Assume that routing is
+        // symmetric, and try the interface that leads to the client first.
         List<HookStatus> hooks = snapshot.hooks().stream()
                 .filter(hook -> hook.attached().isPresent())
                 .sorted(Comparator.comparing((HookStatus hook) -> hook.index() != routeInterface)

@@ -113,8 +113,8 @@ final class Explainer {
     }
 
     /**
-     * Whether the connection is refused. Without a client port the prediction covers only one of several possible
-     * targets, so a problem with that target does not count.
+     * Whether the connection would be refused. If no client port was given, the predicted target is only one of several
+     * possible targets. A problem with that target alone is then not reported as a refusal.
      */
     private boolean isRefused() {
         boolean isOneOfSeveral = prediction.slots().size() > 1

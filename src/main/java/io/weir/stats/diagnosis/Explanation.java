@@ -17,7 +17,7 @@ import java.util.Optional;
  * @param interfaceName the outgoing interface
  * @param state the flow's state, if the connection exists
  * @param node the peer that owns the connection; null for this node
- * @param steps the explanation in words, in the order of the data path
+ * @param steps the data path's decisions as sentences, in the order in which it makes them
  */
 public record Explanation(
         Optional<String> proxy,

@@ -19,7 +19,7 @@ public final class Frame {
     private final byte[] head;
     private final int length;
 
-    /** @param length the length of the whole frame */
+    /** @param length the length of the whole frame, of which {@code head} holds only the first bytes */
     public Frame(byte[] head, int length) {
         this.head = Arrays.copyOf(head, Math.min(head.length, length));
         this.length = length;

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** Queries the data path without changing how it forwards. */
+/** Asks the data path how it would handle a connection, and traces packets, without affecting traffic. */
 public interface Inspection {
 
     /** @param interfaceIndex the interface on which the connection arrives */
@@ -20,13 +20,12 @@ public interface Inspection {
     /** Starts capturing the matching packets. Returns empty while another trace is running. */
     Optional<Trace> trace(Filter filter);
 
-    /** @param proxy the proxy's ID */
     record Filter(Optional<Cidr> client, Optional<Integer> proxy, Optional<Endpoint> target) {}
 
     /** A running trace. It ends when it is closed, or a few seconds after it was last read. */
     interface Trace extends AutoCloseable {
 
-        /** The packets since the last call. */
+        /** Returns the packets that were captured since the last call. */
         List<TracedPacket> read();
 
         /** The number of matching packets that were skipped, because too many came in one second. */

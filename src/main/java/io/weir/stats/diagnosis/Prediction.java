@@ -13,10 +13,10 @@ import java.util.Optional;
  *
  * @param proxy the proxy's ID; empty if no listener matches
  * @param target the target; empty if none was chosen
- * @param reason the reason code if the connection is refused or needs the kernel's help
+ * @param reason the reason code if the connection is refused, or its packets are passed to the kernel's stack
  * @param isRefused whether that reason keeps the connection from reaching its target
  * @param sniRoute the name of the matching SNI route
- * @param slots the number of slots that each target has in the group's table, by index
+ * @param slots the number of slots that each target has in the Maglev table, by target index
  * @param source the translated source that the target sees; its port is 0 until a flow record exists
  * @param record the connection's existing flow record, if any
  */
@@ -32,7 +32,7 @@ public record Prediction(
         Optional<Hop> hop,
         Optional<Recorded> record) {
 
-    /** How the target was chosen, in the order of {@code enum choice_by}. */
+    /** How the target was chosen. The order matches {@code enum choice_by} in the BPF code. */
     public enum Choice {
         HASH,
         CLIENT,
@@ -47,7 +47,9 @@ public record Prediction(
     /** @param owner the peer that owns the connection; empty for this node */
     public record Recorded(String state, Duration age, Duration idle, Optional<NodeId> owner) {
 
-        /** The state of an ended connection. The prediction then applies to the next connection from the same port. */
+        /**
+         * The state of a connection that has ended. In that case, the prediction is for a new connection from its port.
+         */
         public static final String CLOSED = "closed";
 
         boolean isClosed() {

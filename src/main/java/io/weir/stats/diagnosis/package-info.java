@@ -1,5 +1,6 @@
 /**
- * Answers "why can this client not connect?": what the data path would do with a connection, and what it does with its packets. The data
- * path decides; this package only puts its answers into words. It knows the model, the engine's snapshots and the statistics.
+ * Helps to find out why a client cannot connect, by predicting how a connection would be handled and by tracing
+ * packets. The data path makes the predictions, and this package only explains them. It depends on the model, the
+ * engine's snapshots and the statistics.
  */
 package io.weir.stats.diagnosis;
