@@ -29,7 +29,7 @@ public final class Changes {
     private static final String ADMIN = "settings.admin-api";
     private static final String CLUSTER = "settings.cluster";
 
-    /** Whether a change of a key needs a restart, by the key's path. */
+    /** Maps the path of each setting to whether changing it needs a restart. */
     private static final Map<String, Restart> RESTARTS = restarts("settings", SettingsKeys.STRUCTURE);
 
     private final boolean hasAdmin;
@@ -53,7 +53,7 @@ public final class Changes {
         this.hasCluster = hasCluster;
     }
 
-    /** The changes, in the order of the later configuration. */
+    /** Returns the differences between two configurations, in the order of the keys in {@code after}. */
     public static List<Change> between(Desired before, Desired after) {
         Changes changes = new Changes(
                 before.settings().control().adminApi().enabled()
@@ -68,7 +68,7 @@ public final class Changes {
         return List.copyOf(changes.found);
     }
 
-    /** Compares two maps whose keys are configuration paths and whose values are the subtrees at those paths. */
+    /** Compares two sets of configuration fragments. Each map is keyed by the fragment's path in the configuration. */
     static List<Change> betweenParts(Map<String, Object> before, Map<String, Object> after) {
         Changes changes = new Changes(false, false);
         both(before, after).forEach(path -> changes.compare(path, before.get(path), after.get(path)));
@@ -81,7 +81,7 @@ public final class Changes {
         return proxies;
     }
 
-    /** Builds trees only for proxies that differ, and only for one proxy at a time, to save memory. */
+    /** Compares the proxies by name. To save memory, only changed proxies are converted to trees, one at a time. */
     private void compareProxies(Map<String, Proxy> before, Map<String, Proxy> after) {
         for (String name : both(before, after)) {
             Proxy old = before.get(name);
@@ -128,7 +128,7 @@ public final class Changes {
         return keys;
     }
 
-    /** Whether the list holds routes or targets. All items of a list are of one kind. */
+    /** Whether a list contains maps (routes or targets). Lists are never mixed, so the first item decides. */
     private static boolean areMaps(List<?> list) {
         return list.isEmpty() || list.getFirst() instanceof Map<?, ?>;
     }

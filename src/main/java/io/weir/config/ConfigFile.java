@@ -42,7 +42,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** A valid configuration with the line numbers of its file. */
+/** A parsed, valid configuration, together with the line number of each value. */
 public final class ConfigFile {
 
     /** The maximum size of a configuration file. Ten thousand proxies with ten targets each take about half of it. */
@@ -164,7 +164,7 @@ public final class ConfigFile {
         return new ConfigFile(fileName, desired, lines, Optional.empty());
     }
 
-    /** Reads every section, so that all errors are found. An invalid section is omitted or gets its default. */
+    /** Parses all sections. An invalid section is omitted or gets its default, so that later errors are found too. */
     private static Desired decode(Value document, Lines lines) {
         Optional<Section> whole = Section.open(document, ALLOWED);
         if (whole.isEmpty()) {
@@ -205,9 +205,9 @@ public final class ConfigFile {
     }
 
     /**
-     * Creates an exception with line numbers for errors that only a running node can detect.
+     * Creates an exception for errors that a running node has found, adding their line numbers.
      *
-     * @param messages the error message for each path; at least one
+     * @param messages at least one error message, keyed by its path in the configuration
      */
     public ConfigException wrong(Map<String, String> messages) {
         ConfigFindings findings = new ConfigFindings();
@@ -270,10 +270,9 @@ public final class ConfigFile {
     }
 
     /**
-     * Returns the configuration if a node can run it.
+     * Returns the configuration after checking that a node can run it.
      *
-     * @throws ConfigException with each setting that is unsafe, or that exceeds the capacity of the data path or the
-     *     heap
+     * @throws ConfigException if a setting is unsafe, or exceeds the capacity of the data path or the heap
      */
     public Desired runnable() {
         List<ConfigFinding> refusals = new ArrayList<>(RunConditions.violated(desired, lines));

@@ -22,11 +22,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Reads a configuration, or a part of one, that a caller sends as JSON. The rules are those of the file, and the output
- * of {@link ConfigTree} is read back to an equal value. Paths in errors are relative to the part that is read.
+ * Parses a configuration, or a part of one, that an API client sends as JSON. It is validated like a configuration
+ * file. Paths in error messages are relative to the parsed part.
  *
- * <p>Every method throws {@link ConfigException} with all errors. A tree consists of maps with string keys, lists,
- * strings, numbers, booleans, and {@code Optional.empty()} for null.
+ * <p>The input is a tree of maps with string keys, lists, strings, numbers, booleans, and {@code Optional.empty()} for
+ * null, such as {@link ConfigTree} produces. For invalid input, every method throws a {@link ConfigException}.
  */
 public final class ConfigParts {
 
@@ -41,17 +41,17 @@ public final class ConfigParts {
         return read(tree, ProxyKeys.under(settings));
     }
 
-    /** Reads one item of {@code :source-routes}. The settings and the proxy provide the defaults of its targets. */
+    /** Parses one item of {@code :source-routes}, taking default values from {@code settings} and {@code proxy}. */
     public static SourceRoute sourceRoute(Object tree, Settings settings, Proxy proxy) {
         return read(tree, RouteKeys.ofSources(group(settings, proxy)));
     }
 
-    /** Reads one item of {@code :sni-routes}. The settings and the proxy provide the defaults of its targets. */
+    /** Parses one item of {@code :sni-routes}, taking default values from {@code settings} and {@code proxy}. */
     public static SniRoute sniRoute(Object tree, Settings settings, Proxy proxy) {
         return read(tree, RouteKeys.ofNames(group(settings, proxy)));
     }
 
-    /** Reads one target or a list of targets. The settings and the proxy provide their defaults. */
+    /** Parses one target or a list of targets, taking default values from {@code settings} and {@code proxy}. */
     public static Group group(Object tree, Settings settings, Proxy proxy) {
         return read(tree, group(settings, proxy));
     }

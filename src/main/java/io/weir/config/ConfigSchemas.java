@@ -32,7 +32,7 @@ public final class ConfigSchemas {
 
     private ConfigSchemas() {}
 
-    /** The schemas by name, as plain trees. They refer to each other as components of an OpenAPI document. */
+    /** Returns the JSON schemas by name. They refer to each other as components of an OpenAPI document. */
     public static Map<String, Object> all() {
         Map<String, Object> all = new LinkedHashMap<>();
         Map<String, Object> proxies = JsonSchema.type("array", "items", ProxyKeys.STRUCTURE.schema());

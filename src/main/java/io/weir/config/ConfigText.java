@@ -29,7 +29,7 @@ public final class ConfigText {
         return line(ConfigTree.of(desired));
     }
 
-    /** Formats a value of {@link ConfigTree} that starts at the given column. */
+    /** Formats a {@link ConfigTree} value, indented for output that starts at the given column. */
     static String indented(Object value, int column) {
         ConfigText written = new ConfigText();
         written.print(value, column);
@@ -43,7 +43,7 @@ public final class ConfigText {
         return written.text.toString();
     }
 
-    /** Prints on one line if that fits; otherwise one entry per line, aligned after the bracket. */
+    /** Prints a value on one line if it fits. Otherwise prints one entry per line, aligned after the bracket. */
     private void print(Object value, int column) {
         int start = text.length();
         int end = start + WIDTH - column;
@@ -73,7 +73,7 @@ public final class ConfigText {
         }
     }
 
-    /** @param printer receives each value of the map or list, and its offset from the opening bracket */
+    /** Prints a map or list. {@code printer} is called with each value and its offset from the opening bracket. */
     private void items(Object value, String separator, int end, ObjIntConsumer<Object> printer) {
         boolean isMap = value instanceof Map<?, ?>;
         text.append(isMap ? '{' : '[');

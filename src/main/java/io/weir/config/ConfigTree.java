@@ -15,9 +15,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A configuration as plain maps with the keys of the file. Values are maps, lists, strings, numbers, booleans and
- * {@link io.weir.config.schema.Keyword}s. A value for which nil and a missing key mean different things is an {@code
- * Optional}. List items are computed on access, so a tree takes little memory.
+ * Converts a configuration to a tree of plain Java maps, with the same keys as in the file. The values are maps, lists,
+ * strings, numbers, booleans and {@link io.weir.config.schema.Keyword}s. Where nil differs from a missing key, the
+ * value is an {@code Optional}. List items are computed on access, so a tree takes little memory.
  */
 public final class ConfigTree {
 

@@ -85,7 +85,7 @@ public final class DamagedFile {
         return kept;
     }
 
-    /** Returns a top-level key of the map with its value, as text; empty if the key is missing. */
+    /** Returns the text of a map entry (key and value), or an empty string if the map does not have the key. */
     private static String entry(List<String> map, String key) {
         for (int at = 1; at < map.size(); at = end(map, at)) {
             if (map.get(at).equals(key)) {
@@ -95,12 +95,12 @@ public final class DamagedFile {
         return "";
     }
 
-    /** @param key the index of the key's token; negative if the key is missing */
+    /** Returns the tokens of the value after the key at index {@code key}; none if the index is negative. */
     private static List<String> valueAfter(List<String> tokens, int key) {
         return key < 0 ? List.of() : tokens.subList(key + 1, end(tokens, key + 1));
     }
 
-    /** The index after the form that starts at {@code begin}. An unclosed form extends to the end. */
+    /** Returns the index of the token after the value at {@code begin}. An unclosed bracket extends to the end. */
     private static int end(List<String> tokens, int begin) {
         int depth = 0;
         for (int at = begin; at < tokens.size(); at++) {

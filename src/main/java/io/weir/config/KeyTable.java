@@ -20,7 +20,9 @@ import java.util.stream.Stream;
 /** Generates the manual's tables from the key declarations: the meaning, default and range of each key. */
 public final class KeyTable {
 
-    /** The tables by heading. Keys of nested maps are in the table of the outer map. */
+    /**
+     * The maps that get their own table in the manual, by heading. Other nested maps appear in their parent's table.
+     */
     private static final Map<String, Structure<?>> TABLES = tables();
 
     private KeyTable() {}

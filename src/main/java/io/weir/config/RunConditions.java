@@ -9,15 +9,15 @@ import io.weir.model.Desired;
 import io.weir.model.SniRoute;
 import java.util.List;
 
-/** The conditions that a valid configuration must meet before a node runs it. */
+/** Checks that a syntactically valid configuration is safe to run and fits into the data path. */
 public final class RunConditions {
 
     private RunConditions() {}
 
     /**
-     * Returns the configuration if a node can run it. For configurations that were not read from a file.
+     * Checks a configuration that was not read from a file, and returns it.
      *
-     * @throws ConfigException with each setting that is unsafe, or that exceeds the capacity of the data path
+     * @throws ConfigException if a setting is unsafe, or exceeds the capacity of the data path
      */
     public static Desired require(Desired desired) {
         List<ConfigFinding> refusals = violated(desired, Lines.NONE);

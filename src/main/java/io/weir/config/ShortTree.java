@@ -74,7 +74,7 @@ final class ShortTree {
     }
 
     /** Casts a value to a map. Returns an empty map for any other value. */
-    @SuppressWarnings("unchecked") // the keys of a tree are strings
+    @SuppressWarnings("unchecked") // configuration trees have only string keys
     static Map<String, Object> map(@Nullable Object value) {
         return value instanceof Map<?, ?> ? (Map<String, Object>) value : Map.of();
     }

@@ -35,7 +35,7 @@ import java.util.stream.Stream;
  *
  * @param node the node that read the file; empty if unknown
  * @param readAt when the file was read, in milliseconds since 1970; 0 if unknown
- * @param data the prefixes in Base64, each as a length byte (plus 33 for IPv6) followed by the significant address bytes
+ * @param data the prefixes in Base64, each as a length byte (plus 33 for IPv6) and the significant address bytes
  */
 public record StoredList(Path file, String node, long readAt, long checksum, String data) {
 

@@ -14,8 +14,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Edits the text of a configuration only where its tree has changed. All comments are kept, even those inside a removed
- * value.
+ * Applies changes to a configuration text in place, editing only the values that differ. All comments are kept, even
+ * those inside a removed value.
  */
 final class TextPatch {
 
@@ -31,14 +31,16 @@ final class TextPatch {
         this.text = text;
     }
 
-    /** @param before the parsed form of {@code text}, with its list items in the same order as in the text */
+    /**
+     * Edits {@code text} to match {@code after}. {@code before} must be the parsed text, with lists in the same order.
+     */
     static String apply(String text, Map<String, Object> before, Map<String, Object> after) {
         TextPatch patch = new TextPatch(text);
         patch.change(Span.of(text), "", before, after);
         return patch.result();
     }
 
-    /** Writes a whole tree, preceded by all comments of the old text. */
+    /** Generates a new text from {@code tree}. All comments of the old text are moved to the top. */
     static String rewrite(String text, Map<String, Object> tree) {
         return Span.comments(text).stream().map(comment -> comment + "\n").collect(Collectors.joining())
                 + ConfigText.indented(written(tree), 0) + "\n";

@@ -2,7 +2,6 @@ package io.weir.linux;
 
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** An open file descriptor with one owner. */
 public final class Descriptor implements AutoCloseable {
 
     private final AtomicInteger number;

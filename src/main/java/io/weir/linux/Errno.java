@@ -43,7 +43,7 @@ public record Errno(int number, String name, Category category, String advice) {
     private static final String MEMORY = "the kernel has no memory for it";
 
     private static final Map<Integer, Errno> KNOWN = Map.ofEntries(
-            known(EPERM, "EPERM", Category.NOT_PERMITTED, ""), // see PermissionAdvice
+            known(EPERM, "EPERM", Category.NOT_PERMITTED, ""), // PermissionAdvice supplies the advice
             known(ENOENT, "ENOENT", Category.NOT_FOUND, ""),
             known(EINTR, "EINTR", Category.OTHER, ""),
             known(7, "E2BIG", Category.FULL, "the map is full, or the program too large for the verifier"),

@@ -158,7 +158,7 @@ public final class FileChanges implements AutoCloseable {
                 .filter(found -> (mask & CREATE) == 0 || !isBeingWritten(found))
                 .ifPresent(entries::add);
         if ((mask & RENAMED) != 0) {
-            writing = false; // the file that was being written may have been renamed or removed
+            writing = false; // stop waiting: the file being written may be gone
         }
         if ((mask & WATCH_REMOVED) != 0) {
             directories.remove(watch);

@@ -8,7 +8,7 @@ import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
-/** Lets one thread wait for input on a descriptor, and any other thread end the wait (poll(2) with an eventfd). */
+/** Waits for input on a descriptor with poll(2). Any other thread can interrupt the wait through an eventfd. */
 public final class InterruptiblePoll {
 
     private static final short POLLIN = 1;

@@ -75,7 +75,7 @@ public final class Libbpf {
         }
     }
 
-    /** The messages that libbpf logs on this thread between start and stop. */
+    /** Captures the messages that libbpf logs on this thread between {@code start} and {@code stop}. */
     public static final class Log {
 
         private final StringBuilder outer = MESSAGES.get();

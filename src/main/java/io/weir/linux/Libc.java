@@ -131,14 +131,14 @@ public final class Libc {
         return address.length == 4 ? AF_INET : AF_INET6;
     }
 
-    /** @param address a struct sockaddr */
+    /** Binds a socket to an address, which is given as the bytes of a struct sockaddr. */
     public static void bind(String operation, Descriptor socket, byte[] address) {
         try (Arena arena = Arena.ofConfined()) {
             BIND.checkErrno(operation, socket.number(), arena.allocateFrom(JAVA_BYTE, address), address.length);
         }
     }
 
-    /** @param to a struct sockaddr; empty for the socket's default destination */
+    /** Sends a datagram. {@code to} is a struct sockaddr, or empty for the socket's default destination. */
     public static void send(String operation, Descriptor socket, byte[] data, int flags, byte[] to) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment address = to.length == 0 ? MemorySegment.NULL : arena.allocateFrom(JAVA_BYTE, to);

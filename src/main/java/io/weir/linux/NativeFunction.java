@@ -58,22 +58,22 @@ public final class NativeFunction {
         this.parameters = List.of(parameters);
     }
 
-    /** A libbpf function that returns an int: 0 or more, or -errno. */
+    /** Declares a libbpf function that returns a non-negative int on success, or -errno. */
     public static NativeFunction libbpfInt(String name, MemoryLayout... arguments) {
         return new NativeFunction(Libbpf.SYMBOLS, name, JAVA_INT, arguments);
     }
 
-    /** A libbpf function that returns a pointer, or returns NULL and sets errno. */
+    /** Declares a libbpf function that returns a pointer on success, or returns NULL and sets errno. */
     public static NativeFunction libbpfPointer(String name, MemoryLayout... arguments) {
         return new NativeFunction(Libbpf.SYMBOLS, name, ADDRESS, arguments);
     }
 
-    /** A libc function that returns -1 and sets errno when it fails. */
+    /** Declares a libc function that returns -1 and sets errno when it fails. */
     public static NativeFunction libc(String name, MemoryLayout result, MemoryLayout... arguments) {
         return new NativeFunction(LINKER.defaultLookup(), name, result, arguments);
     }
 
-    /** The method handle of a libbpf function that returns an int, for {@code invokeExact}. */
+    /** Returns a direct method handle, for fast {@code invokeExact} calls to a libbpf function that returns an int. */
     public static MethodHandle hot(String name, MemoryLayout... arguments) {
         return LINKER.downcallHandle(address(Libbpf.SYMBOLS, name), FunctionDescriptor.of(JAVA_INT, arguments));
     }
@@ -93,7 +93,7 @@ public final class NativeFunction {
         return checkExcept(Set.of(), operation, arguments);
     }
 
-    /** Like {@link #check}, but returns -errno for the expected errors. */
+    /** Calls a libbpf function. Returns -errno for an {@code expected} error, and throws for any other error. */
     public int checkExcept(Set<Integer> expected, String operation, Object... arguments) {
         Libbpf.Log log = Libbpf.Log.start();
         int result = call(arguments);
@@ -143,7 +143,7 @@ public final class NativeFunction {
             throw failed(name, t);
         }
         if (result instanceof ValueLayout.OfInt) {
-            return (int) returned; // the upper half of the word is undefined
+            return (int) returned; // for an int result, the upper 32 bits of the register are undefined
         }
         return result instanceof AddressLayout ? MemorySegment.ofAddress(returned) : returned;
     }

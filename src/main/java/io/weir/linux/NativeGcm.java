@@ -25,7 +25,7 @@ public final class NativeGcm {
     private static final int GET_TAG = 0x10;
     private static final int SET_TAG = 0x11;
 
-    /** Stops libcrypto from freeing its tables at exit, while threads may still use them. */
+    /** OPENSSL_INIT_NO_ATEXIT, which stops libcrypto from freeing its tables at exit while threads still use them. */
     private static final long NO_ATEXIT = 0x80000;
 
     private final MemorySegment cipher;
@@ -91,7 +91,7 @@ public final class NativeGcm {
         }
     }
 
-    /** @param text the data followed by the tag; changed in place */
+    /** Encrypts or decrypts {@code text} in place. The segment holds the data followed by the authentication tag. */
     private boolean apply(boolean encrypt, byte[] key, byte[] nonce, MemorySegment text, Arena arena) {
         int length = (int) text.byteSize() - TAG_BYTES;
         MemorySegment tag = text.asSlice(length);

@@ -27,7 +27,7 @@ public final class NotifySocket {
         transmit(path, message, MSG_NOSIGNAL);
     }
 
-    /** As {@link #send}, but fails with EAGAIN if the receiver's queue is full. */
+    /** Sends one message without blocking. Fails with EAGAIN if the receiver's queue is full. */
     public static void offer(String path, String message) {
         transmit(path, message, MSG_NOSIGNAL | Libc.MSG_DONTWAIT);
     }

@@ -5,7 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Advice for an EPERM of bpf(2). It depends on whether the calling thread has the necessary capabilities. */
+/** Explains an EPERM error from bpf(2), depending on whether the calling thread has the necessary capabilities. */
 public final class PermissionAdvice {
 
     static final String MISSING =
@@ -21,7 +21,7 @@ public final class PermissionAdvice {
     private static final long PERFMON = 1L << 38;
     private static final long BPF = 1L << 39;
 
-    /** The initial user namespace has this number on every Linux (PROC_USER_INIT_INO). */
+    /** The link target of /proc/PID/ns/user in the initial user namespace, a kernel constant (PROC_USER_INIT_INO). */
     private static final String HOST = "user:[4026531837]";
 
     private PermissionAdvice() {}
@@ -31,7 +31,7 @@ public final class PermissionAdvice {
         return advice().equals(REFUSED);
     }
 
-    /** Whether the calling thread may open BPF maps, as root may. */
+    /** Whether the calling thread has CAP_BPF or CAP_SYS_ADMIN, which it needs to open BPF maps. */
     public static boolean mayReadMaps() {
         return (effective(KernelFile.lines("/proc/thread-self/status")) & (SYS_ADMIN | BPF)) != 0;
     }
@@ -46,10 +46,7 @@ public final class PermissionAdvice {
         }
     }
 
-    /**
-     * @param status lines of /proc/PID/status (proc(5))
-     * @param users target of the link /proc/PID/ns/user
-     */
+    /** Chooses the advice from the lines of /proc/PID/status, and the link target of /proc/PID/ns/user. */
     static String advice(List<String> status, String users) {
         long held = effective(status);
         // CAP_SYS_ADMIN includes CAP_BPF and CAP_PERFMON, which are newer.

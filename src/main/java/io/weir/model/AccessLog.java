@@ -5,9 +5,6 @@ import java.nio.file.Path;
 /**
  * The settings of the access log, which has one line for each connection that ended.
  *
- * @param enabled whether the log is written
- * @param format the format of a line
- * @param path the log file
  * @param maxFileSizeMb the size in MiB at which the file is rotated
  * @param maxFiles how many files are kept
  * @param bufferSize how many lines can be queued for writing; further lines are dropped and counted

@@ -52,7 +52,7 @@ public record AdminApi(
         return apiKey.isPresent() || apiKeyFile.isPresent();
     }
 
-    /** Omits the API key, because these records are written to the log. */
+    /** Omits the API key, because settings are written to the log. */
     @Override
     public String toString() {
         return "AdminApi[enabled=" + enabled + ", bind=" + bind + ", port=" + port + ", key=" + hasKey() + ", tls="

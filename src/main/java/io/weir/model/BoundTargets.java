@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Validates link-local targets. Their addresses are not routed: each is valid on only one interface, its zone. */
+/** Validates targets with a link-local address. Such an address is valid on only one interface, called its zone. */
 public final class BoundTargets {
 
     private BoundTargets() {}

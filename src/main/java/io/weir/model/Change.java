@@ -22,8 +22,8 @@ public record Change(String path, Optional<String> before, Optional<String> afte
     }
 
     /**
-     * Like {@link #line()}, but shows a changed value in full, because the difference can be anywhere in it. An added
-     * or removed value is truncated at 2,000 characters, because it can be a proxy with thousands of routes.
+     * Formats the change as one line. A modified value is shown in full, because the difference can be anywhere in it.
+     * An added or removed value is truncated at 2,000 characters, because it can be a proxy with thousands of routes.
      */
     public String detailedLine() {
         return lineWith(before.isPresent() && after.isPresent() ? UnaryOperator.identity() : Change::bounded);

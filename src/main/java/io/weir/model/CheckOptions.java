@@ -49,7 +49,7 @@ public record CheckOptions(
     /** One step of a check: an optional payload to send, then an optional payload to wait for in the response. */
     public record Step(Optional<Payload> send, Optional<Payload> expect) {}
 
-    /** Bytes, or a pattern of bytes. */
+    /** The bytes that a health check sends, or the pattern that it expects in the response. */
     public record Payload(Form form, String text) {
         public enum Form {
             /** Text, encoded as UTF-8. */

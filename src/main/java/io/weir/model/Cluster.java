@@ -88,7 +88,7 @@ public record Cluster(
      * @param pingInterval the time between two pings
      * @param pingTimeout the timeout of one ping, at most the interval
      * @param indirectPings how many peers are asked to ping an unresponsive peer before it is suspected
-     * @param suspicionMultiplier a suspected peer is declared dead after this number times log2(members) ping intervals
+     * @param suspicionMultiplier N, where a suspected peer is declared dead after N × log2(members) ping intervals
      */
     public record Detection(Duration pingInterval, Duration pingTimeout, int indirectPings, int suspicionMultiplier) {
         public static final Detection DEFAULT = new Detection(Duration.ofSeconds(1), Duration.ofMillis(500), 3, 3);
@@ -103,7 +103,7 @@ public record Cluster(
 
         public static final Sync DEFAULT = new Sync(true, true, true, true, OptionalInt.empty());
 
-        /** The minimum number of nodes that check a target. A single node could have a local fault or die. */
+        /** The lowest allowed number of nodes that check each target. A single checker could be faulty or go down. */
         public static final int FEWEST_CHECKERS = 2;
 
         public Sync {

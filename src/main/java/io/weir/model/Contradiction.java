@@ -9,7 +9,7 @@ import io.weir.model.SourceRoute.Source;
  */
 public sealed interface Contradiction {
 
-    /** The index of the refused proxy. */
+    /** Returns the index of the proxy that has the error. */
     int proxy();
 
     /** Two proxies have the same name. {@code first} is the index of the earlier one. */
@@ -32,7 +32,7 @@ public sealed interface Contradiction {
 
     record TargetTwice(int proxy, GroupPlace group) implements Contradiction {}
 
-    /** No target of the group has the clients' address family. */
+    /** A group has no target in the address family of its clients. */
     record FamilyUnserved(int proxy, GroupPlace group, Family clients) implements Contradiction {}
 
     /** A link-local target that cannot be used. */
@@ -110,7 +110,6 @@ public sealed interface Contradiction {
             this(place, PortRange.of(port), protocol);
         }
 
-        /** The listener's port, or its first port if it has several. */
         public int port() {
             return ports.first();
         }

@@ -60,7 +60,7 @@ public record ControlPlane(
                 new LoadBalancing(Algorithm.WEIGHTED_RANDOM, true, Duration.ofSeconds(1));
     }
 
-    /** WEIGHTED_RANDOM and MAGLEV are two names of the same algorithm: a hash of the flow selects a slot in a weighted table. */
+    /** How targets are chosen. WEIGHTED_RANDOM and MAGLEV are synonyms: both hash the flow into a weighted table. */
     public enum Algorithm {
         WEIGHTED_RANDOM,
         MAGLEV,

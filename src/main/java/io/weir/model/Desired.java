@@ -2,7 +2,7 @@ package io.weir.model;
 
 import java.util.List;
 
-/** The configuration that the operator wants, complete and validated. */
+/** A complete, validated configuration: the state that the operator wants the node to be in. */
 public record Desired(List<Proxy> proxies, Settings settings) {
 
     public Desired {

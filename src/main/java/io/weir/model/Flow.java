@@ -67,7 +67,7 @@ public record Flow(
         }
     }
 
-    /** The traffic in each direction. */
+    /** The packet and byte counts of a connection, in each direction. */
     public record Totals(long packetsToTarget, long bytesToTarget, long packetsToClient, long bytesToClient) {}
 
     /**

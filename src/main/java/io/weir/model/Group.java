@@ -43,7 +43,7 @@ public record Group(List<Target> targets) {
                 : options().getOrDefault(target.destination(), TargetOptions.NONE);
     }
 
-    /** The host names that may be unresolved when a node starts or a configuration is applied. */
+    /** Returns the targets whose host names need not resolve when a node starts or applies a configuration. */
     public Set<Destination> optional() {
         return AnnotatedList.note(targets, Set.of());
     }
@@ -60,7 +60,7 @@ public record Group(List<Target> targets) {
         return new Group(AnnotatedList.of(targets, own, Set.of()));
     }
 
-    /** Returns a copy with other targets. A target that remains keeps its options, and stays optional if it was. */
+    /** Returns a copy with a new target list. Targets that are in both lists keep their options and optional flag. */
     public Group withTargets(List<Target> others) {
         Map<Destination, TargetOptions> kept = new HashMap<>(options());
         kept.keySet().retainAll(others.stream().map(Target::destination).collect(Collectors.toSet()));

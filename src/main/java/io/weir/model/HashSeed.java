@@ -9,7 +9,7 @@ import java.security.NoSuchAlgorithmException;
 /** A secret seed for the hash that selects targets. Nodes with the same seed select the same targets. */
 public record HashSeed(String text) {
 
-    /** The seed's minimum length. The output of {@code openssl rand -hex 16} is twice as long. */
+    /** The minimum length of a seed, in characters. */
     public static final int SHORTEST = 16;
 
     public HashSeed {
@@ -21,7 +21,7 @@ public record HashSeed(String text) {
 
     /** The 128-bit key of the data path's hash, as two words. */
     public record HashKey(long first, long second) {
-        /** The key used without a seed. Anyone can then compute which target is selected. */
+        /** The hash key that is used if no seed is configured. It lets anyone predict which target is selected. */
         public static final HashKey NONE = new HashKey(0, 0);
     }
 
@@ -36,7 +36,7 @@ public record HashSeed(String text) {
         }
     }
 
-    /** Omits the secret, because these records are written to the log. */
+    /** Omits the secret, because settings are written to the log. */
     @Override
     public String toString() {
         return "HashSeed[***]";

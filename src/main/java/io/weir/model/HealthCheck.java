@@ -47,7 +47,7 @@ public record HealthCheck(
         COMMAND
     }
 
-    // The limits for the values of a configured check.
+    // The allowed ranges for health check settings.
     public static final long MIN_INTERVAL_MS = 1000;
     public static final long MAX_INTERVAL_MS = 300_000;
     public static final long MIN_TIMEOUT_MS = 100;

@@ -27,7 +27,7 @@ public final class HeapNeed {
     /** The heap bytes for one resolved address, regardless of how many targets use the host name. */
     private static final long ADDRESS = 200;
 
-    /** The part of {@link #NODE} that is reserved for resolved addresses. */
+    /** The part of the base cost {@link #NODE} that is reserved for addresses resolved by DNS. */
     private static final long NODE_ADDRESSES = 1 << 20;
 
     /** The heap bytes for one prefix in :allow or :deny, allowing for two copies during a reload. */
@@ -64,7 +64,7 @@ public final class HeapNeed {
             return Math.max(0, addresses - 1) * each.getOrDefault(host, 0L);
         }
 
-        /** The error message for addresses that do not fit. */
+        /** Returns the error message for resolved addresses that need more heap than is available. */
         public String shortage(long need) {
             return "the addresses of the targets' names need about " + Math.ceilDiv(need - bytes, 1 << 20)
                     + " MiB more of heap, and " + Heap.ADVICE;

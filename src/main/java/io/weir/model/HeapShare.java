@@ -6,8 +6,8 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A memory budget for concurrent requests of one kind. Small requests run in parallel and can overtake waiting ones. A
- * request that needs more than the whole budget runs alone.
+ * Limits the total memory of concurrent requests. A small request can run while a larger one is still waiting for
+ * memory. A request that needs more than the whole budget runs alone.
  */
 public final class HeapShare {
 

@@ -29,7 +29,6 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
             this.bits = bits;
         }
 
-        /** Length of an address in bits. */
         public int bits() {
             return bits;
         }
@@ -154,14 +153,16 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
     }
 
     /**
-     * Whether the text is four decimal numbers with dots. {@link InetAddress#ofLiteral} would also accept octal numbers
-     * and fewer than four.
+     * Whether the text is four decimal numbers separated by dots. This is stricter than {@link InetAddress#ofLiteral},
+     * which also accepts octal numbers and fewer than four parts.
      */
     private static boolean isDottedQuad(String text) {
         return DOTTED_QUAD.matcher(text).matches();
     }
 
-    /** RFC 5952, section 4: lower case, no leading zeros, and "::" for the longest run of two or more zero groups. */
+    /**
+     * Formats IPv6 by RFC 5952, section 4: lower case, no leading zeros, "::" for the longest run of 2+ zero groups.
+     */
     private static String ipv6Notation(int[] groups) {
         int start = -1;
         int length = 1;

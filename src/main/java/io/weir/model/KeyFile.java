@@ -5,7 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** A file that holds a key on one line. */
+/** Reads a secret key that is stored as one line in a file. */
 public final class KeyFile {
 
     /** The error message for an unreadable key file. Callers put the file's name in front of it. */
@@ -29,8 +29,8 @@ public final class KeyFile {
     }
 
     /**
-     * The file's name for error messages. Users often write the secret key in place of the file name, so the name is
-     * shown only if the file or its directory exists, or if the name has an extension.
+     * Returns a key file's name for error messages. Users often configure the secret itself instead of a file name. The
+     * name is therefore shown only if the file or its directory exists, or if the name has an extension.
      */
     public static String name(Path file) {
         Path folder = file.getParent();

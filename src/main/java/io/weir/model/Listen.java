@@ -52,7 +52,7 @@ public record Listen(
         return AnnotatedList.note(interfaces, Hidden.NONE);
     }
 
-    /** All VIPs, of either family. */
+    /** Returns all VIPs, both IPv4 and IPv6. */
     public List<IpAddress> addresses() {
         return Stream.concat(address.stream(), hidden().furtherAddresses().stream())
                 .toList();
@@ -65,8 +65,8 @@ public record Listen(
     }
 
     /**
-     * Whether the listener matches only this host's own addresses. A listener without an address and without interfaces
-     * always does.
+     * Whether the listener matches only this host's own addresses. This is always true for a listener that has neither
+     * an address nor interfaces.
      */
     public boolean isLocal() {
         return address.isEmpty() && (hidden().isLocal() || interfaces.isEmpty());
@@ -92,10 +92,11 @@ public record Listen(
     }
 
     /**
-     * Returns the configured interfaces or, if there are none, the interfaces whose networks contain the VIPs. A local
-     * listener, or a VIP outside all networks, gets every interface that has an address.
+     * Returns the interfaces to attach to. Unless they are configured, these are the interfaces whose subnets contain
+     * the VIPs. For a listener on all host addresses, or a VIP outside all subnets, every interface with an address is
+     * used.
      *
-     * @param networks the networks of the host's interfaces, by interface name
+     * @param networks the subnets of the host's interfaces, by interface name
      */
     public List<String> interfacesAmong(Map<String, Set<Cidr>> networks) {
         if (!interfaces.isEmpty()) {
@@ -137,7 +138,7 @@ public record Listen(
         return ports.getFirst().first();
     }
 
-    /** Whether there are several ports. Only then may targets omit their port. */
+    /** Whether the listener has more than one port. Only such a listener can have targets without a port. */
     public boolean hasPorts() {
         return ports.size() > 1 || !ports.getFirst().isOnePort();
     }

@@ -2,7 +2,7 @@ package io.weir.model;
 
 import java.nio.file.Path;
 
-/** Where another process of the host finds a node: its pinned data path and its admin API. */
+/** The settings that other processes need to reach a running node: its BPF pin path and its admin API. */
 public record NodeLocation(Path pinPath, AdminApi adminApi) {
 
     public static NodeLocation of(Settings settings) {

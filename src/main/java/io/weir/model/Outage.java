@@ -47,12 +47,14 @@ public record Outage(Kind kind, String subject, String text, boolean unready) {
             return stopsTraffic;
         }
 
-        /** How long the problem must last to be reported. This hides brief problems at a start or failover. */
+        /**
+         * Returns how long a problem must last before it is reported, to hide brief problems at startup or failover.
+         */
         public Duration patience() {
             return Duration.ofSeconds(delaySeconds);
         }
 
-        /** The name in the status, the log and the metrics. */
+        /** Returns the name of this kind of problem, as shown in the status, the log and the metrics. */
         public String word() {
             return name().toLowerCase(Locale.ROOT);
         }

@@ -1,11 +1,10 @@
 package io.weir.model;
 
-/** A number with its noun, for messages. */
+/** Formats counts for messages, such as "1 flow" and "2 flows". */
 public final class Plural {
 
     private Plural() {}
 
-    /** Formats a count with a noun that forms its plural with s. */
     public static String of(long number, String one) {
         return of(number, one, one + "s");
     }

@@ -75,7 +75,7 @@ public final class PoolRules {
                         + "\": name its program under :commands in the settings of the node's file");
     }
 
-    /** Enforces the limit on prefixes. The data path stores each distinct pair of allow and deny lists once. */
+    /** Checks the limit on the total number of prefixes. Proxies with identical allow and deny lists count once. */
     private Optional<Violation> excess(Proxy proxy) {
         List<Optional<Prefixes>> pair = List.of(proxy.option(ProxyOption.ALLOW), proxy.option(ProxyOption.DENY));
         int own = lists.add(pair)

@@ -5,7 +5,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** The prefixes of {@code :allow} or {@code :deny}. Lists can be very long, so they are compared by checksum. */
+/** An {@code :allow} or {@code :deny} list. Lists can be very long, so they are compared by checksum. */
 public final class Prefixes {
     /**
      * The maximum total number of :allow and :deny prefixes over all proxies. The data path has room for twice as many,

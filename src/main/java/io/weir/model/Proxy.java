@@ -132,13 +132,13 @@ public record Proxy(
                 || option(ProxyOption.HEALTH_CHECK).isPresent();
     }
 
-    /** The health check for targets that do not define their own. */
+    /** Returns the health check for targets that do not define their own check. */
     public HealthCheck healthDefaults(Settings settings) {
         return option(ProxyOption.HEALTH_CHECK)
                 .orElse(settings.control().health().defaults());
     }
 
-    /** Whether some or all connections get a source address of the balancer. */
+    /** Whether the proxy applies source NAT to some or all connections. */
     public boolean translatesSource() {
         return option(ProxyOption.MODE) == Mode.FULL_NAT
                 || (option(ProxyOption.MODE) == Mode.NAT && option(ProxyOption.HAIRPIN));
@@ -169,7 +169,7 @@ public record Proxy(
                 : List.of();
     }
 
-    /** The default group and those of the source routes and SNI routes. */
+    /** Returns all target groups: the default group, and the group of each source route and SNI route. */
     public Stream<Group> groups() {
         return Stream.concat(
                 Stream.of(defaultGroup),

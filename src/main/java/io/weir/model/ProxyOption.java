@@ -71,7 +71,7 @@ public final class ProxyOption<T> {
     public static final ProxyOption<Optional<Duration>> UDP_TIMEOUT =
             new ProxyOption<>("udpTimeout", Optional.empty(), value -> value.ifPresent(ProxyOption::checkSeconds));
 
-    /** A group's backup targets are used while fewer than this many regular targets are available. */
+    /** Backup targets are used while fewer than this many regular targets of the group are available. */
     public static final ProxyOption<Integer> MIN_TARGETS =
             new ProxyOption<>("minTargets", 1, within(1, Group.MAX_TARGETS));
 
@@ -121,14 +121,12 @@ public final class ProxyOption<T> {
         this(name, defaultValue, _ -> {});
     }
 
-    /** @param check throws {@link IllegalArgumentException} for a value that is not allowed */
     ProxyOption(String name, T defaultValue, Consumer<T> check) {
         this.name = name;
         this.defaultValue = defaultValue;
         this.check = check;
     }
 
-    /** The value in a proxy that does not set this option. */
     public T defaultValue() {
         return defaultValue;
     }

@@ -20,7 +20,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Checks that the parts of a configuration fit together, for files, the Java API and the admin API. */
+/** Checks that the parts of a configuration are consistent. It is used for files, the Java API and the admin API. */
 public final class Rules {
 
     private final Consumer<Contradiction> found;
@@ -212,7 +212,7 @@ public final class Rules {
         }
     }
 
-    /** @param clients the clients' address families, each of which needs a target */
+    /** Checks one target group, which needs a target for each address family in {@code clients}. */
     private void group(int proxy, GroupPlace place, Group group, List<Family> clients) {
         List<Target> targets = group.targets();
         if (targets.stream()
@@ -231,7 +231,7 @@ public final class Rules {
                 .forEach(family -> found.accept(new Contradiction.FamilyUnserved(proxy, place, family)));
     }
 
-    /** Whether a target may serve this address family. A host name always may, because it can resolve to either. */
+    /** Whether a target can serve this address family. True for any host name, which can resolve to either family. */
     private static boolean mayServe(Target target, Family clients) {
         return switch (target.destination()) {
             case Destination.Fixed fixed -> fixed.endpoint().address().family() == clients;

@@ -15,7 +15,7 @@ public final class SavedText {
 
     private SavedText() {}
 
-    /** The bytes are not valid text in any supported encoding. */
+    /** Thrown if the bytes are not valid text in any supported encoding. */
     public static final class NoTextException extends Exception {
 
         private static final long serialVersionUID = 1L;
@@ -42,7 +42,7 @@ public final class SavedText {
         }
     }
 
-    /** The text without its byte-order mark. */
+    /** Decodes the bytes, and removes the byte-order mark. */
     public static String decode(byte[] bytes) throws NoTextException {
         CharsetDecoder decoder = charset(bytes).newDecoder();
         CharBuffer out = CharBuffer.allocate(bytes.length);

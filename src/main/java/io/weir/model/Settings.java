@@ -242,7 +242,7 @@ public record Settings(
     }
 
     /**
-     * Returns a copy with other default source addresses.
+     * Returns a copy with new default source NAT addresses.
      *
      * @throws IllegalArgumentException if an address is unusable or listed twice, or if there are too many
      */
@@ -259,7 +259,7 @@ public record Settings(
         return with(control, new Hidden(sourceAddresses(), other, commands(), revisions()));
     }
 
-    /** The programs that checks and notifications may run, each with its arguments, by name. */
+    /** Returns the command lines that health checks and notifications may run, keyed by name. */
     public Map<String, List<String>> commands() {
         return hidden().commands();
     }

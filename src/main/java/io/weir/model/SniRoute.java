@@ -10,8 +10,8 @@ package io.weir.model;
 public record SniRoute(String hostname, Group group, boolean sessionPersistence) {
 
     /**
-     * The maximum number of SNI routes of all proxies. It is half the size of the data path's map, because a change
-     * adds routes before it removes old ones.
+     * The maximum total number of SNI routes over all proxies. This is half the size of the BPF map, because an update
+     * adds the new routes before it removes the old ones.
      */
     public static final int MAX_ROUTES = 16_384;
 

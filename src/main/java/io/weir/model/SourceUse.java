@@ -4,10 +4,10 @@ package io.weir.model;
 import java.util.Optional;
 
 /**
- * A source address that a proxy uses toward some of its targets.
+ * A source NAT address that a proxy uses for some of its targets.
  *
  * @param address the source address; empty if there is no route to the targets
- * @param targets the number of these targets
+ * @param targets the number of targets for which the address is used
  */
 public record SourceUse(String proxy, Optional<IpAddress> address, Origin origin, int targets) {
 

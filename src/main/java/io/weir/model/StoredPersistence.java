@@ -26,7 +26,9 @@ public record StoredPersistence(Duration timeout, int prefixV4, int prefixV6, Op
         }
     }
 
-    /** The ID of the proxy's persistence group in the table. It is the same on all nodes. */
+    /**
+     * Returns the id under which a proxy's clients are stored in the persistence table. All nodes compute the same id.
+     */
     public int groupNumber(String proxy) {
         CRC32 checksum = new CRC32();
         checksum.update(group.orElse(proxy).getBytes(StandardCharsets.UTF_8));

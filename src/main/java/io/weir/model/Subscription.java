@@ -43,7 +43,7 @@ public final class Subscription<E> implements AutoCloseable {
         return Optional.ofNullable(waiting.poll(patience.toNanos(), TimeUnit.NANOSECONDS));
     }
 
-    /** Takes waiting events, at most {@code limit}. Does not wait. */
+    /** Removes and returns up to {@code limit} queued events, without blocking. */
     public List<E> take(int limit) {
         List<E> taken = new ArrayList<>();
         waiting.drainTo(taken, limit);
@@ -59,7 +59,7 @@ public final class Subscription<E> implements AutoCloseable {
         return closed;
     }
 
-    /** Ends the subscription. Waiting events can still be taken. */
+    /** Ends the subscription. Events that are already queued can still be read. */
     @Override
     public void close() {
         closed = true;

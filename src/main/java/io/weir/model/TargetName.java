@@ -4,8 +4,8 @@ package io.weir.model;
 import java.util.Optional;
 
 /**
- * A way for operators to refer to targets other than by address and port: an IP address, a host name with or without a
- * port, or a target's configured name.
+ * A name by which an operator selects targets, as an alternative to address:port. It is a bare IP address, a host name
+ * with or without a port, or a target's configured name.
  */
 public record TargetName(String text) {
     /** Parses a name, and normalizes an IP address. Returns empty for an address with a port, and for invalid text. */

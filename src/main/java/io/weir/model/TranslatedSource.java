@@ -2,9 +2,8 @@
 package io.weir.model;
 
 /**
- * The source that a target sees instead of the client's.
+ * The source address and port of a connection after source NAT.
  *
- * @param peer the address and the port
  * @param staysWithHost whether the address is this host's own, so that the connection cannot fail over to another node
  */
 public record TranslatedSource(Flow.Peer peer, boolean staysWithHost) {}

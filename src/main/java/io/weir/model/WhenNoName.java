@@ -5,7 +5,7 @@ package io.weir.model;
  * TLS.
  */
 public enum WhenNoName {
-    /** The connection goes to its source route or to the default target. */
+    /** The connection is routed as if there were no SNI routes: by source route, or to the default target. */
     DEFAULT,
     /** The connection is reset. */
     REJECT

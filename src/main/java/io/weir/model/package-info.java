@@ -1,5 +1,5 @@
 /**
- * The types of the product as immutable records: the configuration, targets and flows. All other packages use them. Uses nothing
- * but {@code java.base}.
+ * Immutable records for the configuration, targets and flows, which all other packages use. This package depends only
+ * on {@code java.base}.
  */
 package io.weir.model;

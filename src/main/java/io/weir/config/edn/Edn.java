@@ -11,7 +11,7 @@ public sealed interface Edn {
 
     int line();
 
-    /** The value as errors describe it: its type, and the value itself if it is short. */
+    /** Describes this value for an error message: its type, and the value itself if it is short. */
     default String description() {
         return switch (this) {
             case Text text -> "the string \"" + Excerpt.of(text.value()) + "\"";
@@ -34,7 +34,7 @@ public sealed interface Edn {
 
     record Flag(boolean value, int line) implements Edn {}
 
-    /** A keyword; its name is kept without the colon. */
+    /** An EDN keyword. The name does not include the colon. */
     record Word(String name, int line) implements Edn {}
 
     record Nil(int line) implements Edn {}

@@ -15,8 +15,8 @@ import us.bpsm.edn.parser.Token;
 import us.bpsm.edn.util.CharClassify;
 
 /**
- * Parses EDN text to a tree with line numbers. Uses only the scanner of edn-java. The library's parser does not keep line
- * numbers, recurses without a limit, and evaluates tags.
+ * Parses EDN text to a tree with line numbers. It uses only the scanner of edn-java, because the library's parser does
+ * not keep line numbers, recurses without a limit, and evaluates tags.
  */
 public final class EdnReader {
 
@@ -42,11 +42,7 @@ public final class EdnReader {
         this.text = new EdnText(text);
     }
 
-    /**
-     * Reads a document of one value.
-     *
-     * @throws SyntaxException at the first place that is not valid EDN
-     */
+    /** Parses a document that consists of one value. Throws {@link SyntaxException} at the first syntax error. */
     static Edn read(String text) {
         return read(text, Heap.MAX_VALUES);
     }
@@ -61,7 +57,6 @@ public final class EdnReader {
         }
     }
 
-    /** The text is not valid EDN. */
     public static final class SyntaxException extends RuntimeException {
         private static final long serialVersionUID = 1L;
         private final int line;
@@ -80,7 +75,7 @@ public final class EdnReader {
 
     private record Value(Edn edn) implements Form {}
 
-    /** A closing bracket, or the end of the text. */
+    /** The token that ends a sequence of values: a closing bracket, or the end of the text. */
     private record End(Token token, int line) implements Form {}
 
     private Edn document() {
@@ -302,7 +297,8 @@ public final class EdnReader {
         if (text.isBetweenStrings()) {
             return "a quote is missing before " + Excerpt.of(text.word());
         }
-        // The scanner throws unrelated exception types for some invalid tokens, such as "1e+" and "a/b/c/d".
+        // For some invalid tokens, such as "1e+" and "a/b/c/d", the scanner throws no EdnSyntaxException but another
+        // type.
         return SyntaxHints.explain(text.word())
                 .orElseGet(() -> refused instanceof EdnSyntaxException syntax
                         ? sentence(syntax)

@@ -13,7 +13,7 @@ final class EdnText implements Parseable {
     /** The maximum token length. Only a broken or malicious file exceeds it, and huge numbers would parse slowly. */
     private static final int MAX_TOKEN = 65_536;
 
-    /** How many characters of a word are examined to find a hint for an error. */
+    /** The maximum number of characters of a word that are examined when choosing a hint for a syntax error. */
     private static final int MAX_WORD = 100;
 
     private static final Pattern WITH_COMMAS = Pattern.compile("[0-9]{1,3}(?:,[0-9]{3})+(?![0-9])");
@@ -27,7 +27,7 @@ final class EdnText implements Parseable {
         this.text = text;
     }
 
-    /** A token is longer than {@link #MAX_TOKEN}. */
+    /** Thrown if a token is longer than {@link #MAX_TOKEN}. */
     static final class TooLongException extends EdnSyntaxException {
 
         private static final long serialVersionUID = 1L;

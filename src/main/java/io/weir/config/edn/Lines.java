@@ -33,7 +33,7 @@ public final class Lines {
         return find(path, true).line();
     }
 
-    /** The value at a path; nil if it was not written. */
+    /** Returns the value at a path, or nil if the file does not contain it. */
     public Edn at(String path) {
         return find(path, false);
     }

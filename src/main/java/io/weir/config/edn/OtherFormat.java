@@ -15,7 +15,7 @@ public final class OtherFormat {
 
     private OtherFormat() {}
 
-    /** The error for a text that is JSON or YAML; empty if it looks like neither. */
+    /** Returns an error if the text looks like JSON or YAML instead of EDN. */
     public static Optional<ConfigFinding> in(String text) {
         Matcher json = JSON.matcher(text);
         if (json.lookingAt()) {

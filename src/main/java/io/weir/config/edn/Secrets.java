@@ -25,7 +25,7 @@ public final class Secrets {
         return KEYS.contains(name);
     }
 
-    /** Returns a command line with one placeholder in place of all its arguments. */
+    /** Returns a command line with its arguments replaced by a single "***". */
     public static List<String> withoutArguments(List<?> words) {
         String program = String.valueOf(words.getFirst());
         return words.size() == 1 ? List.of(program) : List.of(program, "***");

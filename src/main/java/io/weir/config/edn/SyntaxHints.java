@@ -17,7 +17,7 @@ public final class SyntaxHints {
     private static final String CURLY_QUOTES = "“”„‟«»″‶＂";
     private static final String CURLY_APOSTROPHES = "‘’‚‛′‵`";
 
-    /** A pattern of a mistake, and the advice for it. In the advice, {@code $1} is the first group. */
+    /** A regex that matches a common mistake, and the advice for it. The advice may refer to the first group as $1. */
     private record Form(Pattern pattern, String advice) {
 
         static Form of(String expression, String advice) {
@@ -48,7 +48,7 @@ public final class SyntaxHints {
 
     private SyntaxHints() {}
 
-    /** @param word the text between two ASCII blanks or brackets */
+    /** Returns advice if an invalid word (the text between two blanks or brackets) is a known mistake. */
     static Optional<String> explain(String word) {
         return character(word)
                 .or(() -> number(word))
@@ -58,7 +58,7 @@ public final class SyntaxHints {
                         .map(Excerpt::message));
     }
 
-    /** The advice for a number with a leading zero. */
+    /** Returns advice if the word is a number with a leading zero. */
     static Optional<String> leadingZero(String word) {
         Matcher zero = LEADING_ZERO.matcher(word);
         return zero.matches()
@@ -81,7 +81,9 @@ public final class SyntaxHints {
                 : leadingZero(word);
     }
 
-    /** Explains typographic quotes, dashes and spaces, which come from word processors and web pages. */
+    /**
+     * Returns advice if the word has a typographic quote, dash or space, as pasted from a word processor or web page.
+     */
     private static Optional<String> character(String word) {
         return word.codePoints()
                 .filter(character -> character > 0x7f || character == '`')

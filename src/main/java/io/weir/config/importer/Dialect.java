@@ -29,7 +29,7 @@ public enum Dialect {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** Detects the dialect by counting the lines that are typical of each one. */
+    /** Detects which program a file is for, by counting the lines that are typical of each program. */
     static Optional<Dialect> of(List<String> text) {
         List<String> lines = text.stream()
                 .map(line -> line.substring(0, Math.min(MAX_LINE, (line + "#").indexOf('#')))

@@ -114,8 +114,8 @@ final class Draft {
     }
 
     /**
-     * Groups listeners into proxies. A proxy listens on every combination of its addresses, ports and protocols, so
-     * each group must contain all of its combinations.
+     * Splits listeners into groups that can each become one proxy. A proxy listens on every combination of its
+     * addresses, ports and protocols, so a group is valid only if it has a listener for every combination.
      */
     private static Collection<List<ImportedListener>> listenerGroups(
             List<ImportedListener> listeners, Routing routing) {
@@ -152,7 +152,7 @@ final class Draft {
         return merged.values();
     }
 
-    /** Registers a command line under {@code :commands}, and returns its name as EDN. */
+    /** Adds a command line to {@code :commands}, and returns the name assigned to it as an EDN string. */
     String command(Directive origin, String name, List<String> words) {
         remarks.differs(
                 origin,

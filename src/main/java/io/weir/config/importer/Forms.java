@@ -26,10 +26,7 @@ final class Forms {
                 + '"';
     }
 
-    /**
-     * Formats a check's payload, as a string if it is printable and otherwise as hex. Each character stands for one
-     * byte.
-     */
+    /** Formats a health check payload as a string if it is printable, otherwise as hex. Each input char is one byte. */
     static String payload(String text) {
         return text.chars().allMatch(c -> (c >= ' ' && c <= '~') || c == '\r' || c == '\n' || c == '\t')
                 ? string(text)
@@ -52,7 +49,7 @@ final class Forms {
         return values.stream().map(value -> string(value.toString())).collect(Collectors.joining(" ", "[", "]"));
     }
 
-    /** Formats a port or an HTTP status as a number, and a range of them as a string. */
+    /** Formats a port or HTTP status as an EDN number, and a range such as 200-299 as an EDN string. */
     static String range(String text) {
         return Patterns.matches(text, "[0-9]{1,5}") ? String.valueOf(Integer.parseInt(text)) : string(text);
     }
@@ -77,7 +74,7 @@ final class Forms {
         return text;
     }
 
-    /** Converts a name to one that Weir accepts and that is not in {@code taken} yet. */
+    /** Converts a name to a valid Weir name that is not yet in {@code taken}. */
     static String unique(String wanted, Map<String, Integer> taken) {
         StringBuilder allowed = new StringBuilder();
         wanted.chars()

@@ -29,7 +29,7 @@ final class HaproxyCheck {
     private final Draft draft;
     private final Remarks remarks;
     private final List<Directive> rules = new ArrayList<>();
-    /** The option that selects the kind of check. If there are several, the last one wins. */
+    /** The HAProxy option that selects the check type, such as httpchk. If there are several, the last one applies. */
     private Optional<Directive> kind = Optional.empty();
 
     private Optional<Directive> connectRule = Optional.empty();
@@ -52,7 +52,7 @@ final class HaproxyCheck {
         return true;
     }
 
-    /** The keys of a server's health check; empty if it is not checked. */
+    /** Converts a server's check options to Weir's health check keys. Returns an empty map if it has no check. */
     Map<String, String> of(Server server, Map<String, String> options, Map<String, Long> timeouts) {
         Directive line = server.origin;
         if (options.containsKey("track")) {
@@ -172,7 +172,7 @@ final class HaproxyCheck {
         return keys;
     }
 
-    /** Wraps an external check in a shell that passes HAProxy's arguments and main environment variables. */
+    /** Wraps an external-check command in a shell that supplies HAProxy's arguments and main environment variables. */
     private void external(Directive rule, Map<String, String> keys) {
         keys.put(
                 "command",

@@ -23,7 +23,7 @@ final class HaproxyConditions {
     final MatchKeys matchKeys = new MatchKeys();
 
     private final Draft draft;
-    /** The ACL lines by name. They are parsed only when a rule uses them, so that unused ACLs cause no remarks. */
+    /** The ACL lines by name. An ACL is parsed only when a rule uses it, so that unused ACLs cause no warnings. */
     private final Map<String, List<Directive>> declared = new HashMap<>();
 
     private final Map<String, Condition> parsed = new HashMap<>();
@@ -101,7 +101,7 @@ final class HaproxyConditions {
                                 + what + " (line " + origin.line.number() + "); leave this service where it is");
     }
 
-    /** @param words the fetch method, then flags, then patterns */
+    /** Converts one ACL test. {@code words} holds its fetch method, its flags and its patterns, in that order. */
     private Condition test(Directive origin, List<String> words) {
         String fetch = words.getFirst();
         String method = "";

@@ -26,7 +26,7 @@ final class HaproxyFile {
     private final Draft draft;
     private final Remarks remarks;
     private final List<Directive> sections;
-    /** The directives of each section, preceded by those that it inherits from its defaults. */
+    /** For each section, the directives inherited from "defaults", followed by the section's own directives. */
     private final Map<Directive, List<Directive>> effective = new HashMap<>();
 
     private final Map<String, Directive> backends = new LinkedHashMap<>();

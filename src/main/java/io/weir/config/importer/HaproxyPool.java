@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 /** Converts the servers and the balancing settings of an HAProxy backend. */
 final class HaproxyPool {
 
-    /** The options of a server that are followed by a value. */
+    /** The HAProxy server options that take a value. */
     private static final Set<String> WITH_VALUE = Remarks.keywords("""
             weight maxconn inter rise fall port addr fastinter downinter slowstart on-marked-down on-marked-up on-error error-limit observe source usesrc
             track check-sni sni verify verifyhost ca-file crt cookie id guid maxqueue minconn resolvers resolve-prefer resolve-opts resolve-net
@@ -52,7 +52,7 @@ final class HaproxyPool {
         this.check = new HaproxyCheck(draft);
     }
 
-    /** Reads a directive about servers. Returns false for any other directive. */
+    /** Converts a directive if it configures servers or balancing. Returns false for any other directive. */
     boolean take(Directive line) {
         switch (line.keyword()) {
             case "server" -> server(line, line.word(1), 2);
@@ -74,7 +74,7 @@ final class HaproxyPool {
         return true;
     }
 
-    /** Reads an option about servers. Returns false for any other option. */
+    /** Converts an "option" line if it affects servers or their checks. Returns false for any other option. */
     boolean option(Directive line, String name, boolean isOn) {
         switch (name) {
             case "redispatch" -> redispatches = isOn && !line.wordOr(2, "").equals("0");

@@ -17,7 +17,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Splits HAProxy's file into sections of directives, by chapter 2 of its manual: quotes, escapes, variables and conditional blocks. */
+/**
+ * Parses an HAProxy file into sections of directives. Quotes, escapes, variables and conditional blocks are handled as
+ * in chapter 2 of the HAProxy manual.
+ */
 final class HaproxyReader {
 
     private static final Set<String> SECTIONS = Remarks.keywords("""
@@ -27,7 +30,7 @@ final class HaproxyReader {
             "\\$(?:(?<bare>[A-Za-z_]\\w*)|\\{(?<name>\\.?\\w+)(?<words>\\[\\*])?(?:-(?<fallback>[^}]*))?})");
     private static final Pattern PREDICATE =
             Pattern.compile("(?<not>!?)\\s*(?<name>\\w+)(?:\\((?<arguments>[^()]*)\\))?");
-    /** Directives that affect no service, so an unset variable in them is harmless. */
+    /** Directives that do not affect the imported proxies, so an unset environment variable in them is harmless. */
     private static final Set<String> WITHOUT_EFFECT =
             Remarks.keywords("log log-format stats user group chroot pidfile description node");
 
@@ -190,7 +193,7 @@ final class HaproxyReader {
         return words;
     }
 
-    /** HAProxy expands variables in an address even without quotes. */
+    /** Whether the next word is an address, in which HAProxy expands environment variables even without quotes. */
     private static boolean isAddress(List<String> before) {
         return !before.isEmpty()
                 && before.size()

@@ -9,10 +9,10 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 
-/** The rules of one section of HAProxy that refuse a connection or choose its backend or server. */
+/** The rules of one HAProxy section that reject a connection or select its backend or server. */
 final class HaproxyRules {
 
-    /** The access rules by phase. HAProxy runs the phases in turn, and an accept ends only its own phase. */
+    /** The access rules by HAProxy phase, such as "connection". An accept rule skips only the rest of its own phase. */
     private final Map<String, RuleList<Boolean>> refusals = new LinkedHashMap<>();
 
     private final RuleList<Directive> backends = new RuleList<>();
@@ -37,7 +37,7 @@ final class HaproxyRules {
         remarks.each(lines.stream().filter(line -> line.keyword().equals("acl")).toList(), conditions::declare);
     }
 
-    /** Reads a rule. Returns false for any other directive. */
+    /** Converts a directive if it is an access or routing rule. Returns false for any other directive. */
     boolean take(Directive line, boolean isHttp) {
         switch (line.keyword()) {
             case "acl" -> {}

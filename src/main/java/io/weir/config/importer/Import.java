@@ -29,7 +29,7 @@ public final class Import {
         LOCAL_CLIENTS,
         /** Some longer server names that matched the original pattern do not match Weir's route. */
         LONGER_NAMES,
-        /** Clients are treated differently while a server is down. */
+        /** Weir and the original program treat clients differently while a server is down. */
         SERVER_DOWN,
         /** The line could not be converted, so any behavior may differ. */
         ANYTHING;
@@ -39,7 +39,7 @@ public final class Import {
         }
     }
 
-    /** The input cannot be read, or the original program would refuse it too. */
+    /** Thrown if the input cannot be read, or is invalid even for the original program. */
     public static final class UnreadableException extends Exception {
 
         private static final long serialVersionUID = 1;
@@ -60,15 +60,16 @@ public final class Import {
     /**
      * The host on which the import runs.
      *
-     * @param environment returns the value of an environment variable
-     * @param check returns the errors that {@code weir check} finds in a text, by line; line 0 means the whole file
+     * @param environment a function that looks up an environment variable
+     * @param check a function that runs {@code weir check} on a text, and returns the errors by line (0 for the whole
+     *     file)
      */
     public record Host(
             String name,
             Function<String, Optional<String>> environment,
             Function<String, Map<Integer, String>> check) {}
 
-    /** The maximum number of line numbers in a printed remark. The comments in the generated file list all of them. */
+    /** How many line numbers a printed warning lists at most. The comments in the generated file list them all. */
     private static final int MAX_LINES_NAMED = 12;
 
     private final Dialect dialect;
@@ -83,11 +84,7 @@ public final class Import {
         this.keepalived = keepalived;
     }
 
-    /**
-     * Imports a file.
-     *
-     * @param named the file's dialect; empty to detect it
-     */
+    /** Imports a file. {@code named} is the program that the file is for; if empty, the program is detected. */
     public static Import of(Path file, Optional<Dialect> named, Host host) throws UnreadableException {
         Draft draft = new Draft();
         try {
@@ -142,7 +139,7 @@ public final class Import {
         return text.text(settings);
     }
 
-    /** The adapted keepalived file: virtual servers removed, Weir's lines added. Empty if it has no VRRP instance. */
+    /** Returns the keepalived file with Weir's lines instead of its virtual servers; empty without a VRRP instance. */
     public Optional<String> keepalived() {
         return keepalived.map(VrrpFile::text);
     }
@@ -183,7 +180,7 @@ public final class Import {
         return draft.remarks.anyBreaks();
     }
 
-    /** One line for each remark, with all its line numbers, and a last line that lists the ignored directives. */
+    /** Returns one line for each warning or error, followed by a line that lists the ignored directives. */
     public List<String> remarks() {
         List<String> lines = new ArrayList<>();
         Remarks.grouped(draft.remarks.all()).forEach(same -> lines.add(line(same)));
@@ -209,7 +206,7 @@ public final class Import {
                                 + ")");
     }
 
-    /** Names a directive without its values, because some values are passwords. */
+    /** Returns a directive's name without its values, because the values may be passwords. */
     private static String title(Directive directive) {
         int words = directive.keyword().matches("tcp-re(quest|sponse)")
                 ? 3

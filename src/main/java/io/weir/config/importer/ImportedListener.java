@@ -6,9 +6,9 @@ import io.weir.model.PortRange;
 import io.weir.model.Protocol;
 
 /**
- * A listening socket of the original program.
+ * A listening socket of the imported program.
  *
- * @param address the address; unspecified for every address of its family
+ * @param address the bind address; 0.0.0.0 or :: for all addresses of that family
  * @param device the interface that the socket is bound to; empty for any
  */
 record ImportedListener(Directive origin, IpAddress address, PortRange ports, Protocol protocol, String device) {

@@ -26,7 +26,7 @@ final class ImportedText {
     private final Map<Draft.Service, String> proxies = new IdentityHashMap<>();
     private final Map<Directive, Draft.Service> places = new HashMap<>();
     private final Set<Draft.Service> leftOut = Collections.newSetFromMap(new IdentityHashMap<>());
-    /** Maps the first line number of each proxy in the last generated text to that proxy. */
+    /** The proxies in the most recently generated file, keyed by the line on which each proxy starts. */
     private final NavigableMap<Integer, Draft.Service> lines = new TreeMap<>();
 
     private int lastLineOfProxies;
@@ -50,7 +50,7 @@ final class ImportedText {
     /**
      * Comments out the proxies that Weir would refuse, so that the rest of the file can be used.
      *
-     * @param check returns the errors of a file by their lines
+     * @param check a function that validates a file, and returns its errors by line number
      */
     void leaveOutRefused(Function<String, Map<Integer, String>> check) {
         boolean hasChanged = true;
@@ -137,7 +137,7 @@ final class ImportedText {
                         .collect(Collectors.joining("\n  ", "\n\n :settings\n {", "}"));
     }
 
-    /** Formats remarks as comments. A remark about several lines appears once, and quotes the first line. */
+    /** Formats warnings as EDN comments. A warning about several input lines appears once, quoting the first line. */
     private List<String> comments(List<Remarks.Remark> remarks, String indent) {
         List<String> comments = new ArrayList<>();
         for (List<Remarks.Remark> same : Remarks.grouped(remarks)) {

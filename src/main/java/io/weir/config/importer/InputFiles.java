@@ -31,11 +31,11 @@ final class InputFiles {
     private static final int MAX_FILES = 20_000;
     /** The maximum number of directives. Each takes about 1 KB of heap. No configuration that Weir can run has more. */
     private static final int MAX_DIRECTIVES = 250_000;
-    /** The line limit, which allows for two prefix lists of the maximum size. */
+    /** The maximum number of input lines. It leaves room for two prefix lists of the maximum size. */
     private static final int MAX_LINES = 2 * Prefixes.MAX + MAX_DIRECTIVES;
 
     private static final int MAX_WORDS = 3_000_000;
-    /** Treated as spaces: Unicode blanks from web pages, and byte-order marks inside concatenated files. */
+    /** Characters that are treated as spaces, such as Unicode blanks from web pages and stray byte-order marks. */
     private static final String ODD_BLANKS = "\u00a0\u2002\u2003\u2009\u200b\u202f\u3000\ufeff\u001a\f\u000b";
 
     private int bytesLeft = MAX_BYTES;
@@ -44,7 +44,7 @@ final class InputFiles {
     private int linesLeft = MAX_LINES;
     private int wordsLeft = MAX_WORDS;
 
-    /** Comments may be in any encoding, so invalid UTF-8 is replaced instead of refused. */
+    /** Reads a file's lines. Invalid UTF-8 is replaced instead of refused, because comments may use any encoding. */
     List<String> lines(Path file) throws IOException {
         byte[] bytes;
         try (InputStream stream = Files.newInputStream(file)) {
@@ -63,7 +63,9 @@ final class InputFiles {
         return text.lines().toList();
     }
 
-    /** Enforces the limits before the text is split, because splitting multiplies its memory use. */
+    /**
+     * Enforces the line and word limits. This runs before the text is split, because splitting takes much more memory.
+     */
     private void countLinesAndWords(Path file, String text) {
         char before = ' ';
         for (int i = 0; i < text.length(); i++) {

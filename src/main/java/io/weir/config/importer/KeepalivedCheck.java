@@ -58,7 +58,7 @@ final class KeepalivedCheck {
         return TYPES.containsKey(line.keyword());
     }
 
-    /** Parses a number. Like keepalived, this falls back to the default if the value is invalid. */
+    /** Parses a directive's number. As in keepalived, an invalid value is replaced by the default, {@code usual}. */
     double number(Directive line, double usual) {
         String word = line.wordOr(1, "");
         if (Patterns.matches(word, "[0-9]{1,9}(\\.[0-9]{1,9})?")) {
@@ -201,7 +201,7 @@ final class KeepalivedCheck {
         }
     }
 
-    /** Joins hex words. In a word with an odd number of digits, the last digit is a byte of its own. */
+    /** Joins a directive's hex values. If a value has an odd number of digits, its last digit is a separate byte. */
     private static String bytes(Directive line) {
         return Forms.hex(line.from(1).stream()
                 .map(word -> word.length() % 2 == 0 ? word : word.replaceFirst(".$", "0$0"))

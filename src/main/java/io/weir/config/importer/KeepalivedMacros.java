@@ -10,14 +10,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** keepalived's preprocessor: host conditions, parameters, sequences and lists. */
+/** Implements keepalived's preprocessor: host conditions, parameters, and the ~SEQ and ~LST loops. */
 final class KeepalivedMacros {
 
     private static final Pattern DEFINITION = Pattern.compile("\\$([A-Za-z_]\\w*)=\\s*(.*)", Pattern.DOTALL);
     private static final Pattern PARAMETER = Pattern.compile("\\$(?:\\{(\\w+)}|(\\w+)(?=\\s|$))");
     private static final Pattern CONDITION = Pattern.compile("@(\\^?)(\\S+)\\s*(.*)", Pattern.DOTALL);
     private static final Pattern LOOP = Pattern.compile("~(SEQx?|LST)\\(([^)]*)\\)\\s*(.*)", Pattern.DOTALL);
-    /** Limits the expansion, because definitions that use each other can grow without bound. */
+    /** The maximum size of the expanded text. Definitions that refer to each other could otherwise grow forever. */
     private static final int MAX_CHARACTERS = 16 << 20;
 
     private final Remarks remarks;
@@ -47,7 +47,7 @@ final class KeepalivedMacros {
                 && KeepalivedReader.words(text + " .", false).stream().anyMatch("."::equals);
     }
 
-    /** Expands one line to any number of lines. */
+    /** Expands the conditions, parameters and loops in one line, which yields zero or more lines. */
     List<String> expand(Line line, String text) {
         if (text.indexOf('$') < 0 && text.indexOf('@') < 0 && text.indexOf('~') < 0) {
             return List.of(text);
@@ -100,7 +100,7 @@ final class KeepalivedMacros {
     }
 
     private void loop(Directive loop, String arguments, Runnable body) {
-        // A list with several variables encloses each row in braces.
+        // If a ~LST loop has several variables, each row of values is enclosed in braces.
         boolean hasRows = arguments.strip().startsWith("{");
         List<List<String>> rows = Stream.of(arguments.strip().split(hasRows ? "}\\s*,?" : ",", hasRows ? 0 : -1))
                 .map(row -> Stream.of(row.replace("{", "").split(",", -1))

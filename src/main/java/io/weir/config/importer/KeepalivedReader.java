@@ -15,18 +15,18 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Parses keepalived.conf(5) into directives. It also keeps the lines, from which {@link VrrpText} writes the adapted file. */
+/** Parses keepalived.conf(5) into directives. The source lines are kept, so that {@link VrrpText} can rewrite them. */
 public final class KeepalivedReader {
 
     /**
-     * A file with its includes, but with parameters, conditions and loops left as they are written.
+     * A parsed keepalived file. Includes are resolved, but parameters, conditions and loops are not expanded.
      *
      * @param directives the top-level directives
      * @param lines the words of each line, without comments
      */
     public record Unexpanded(List<Directive> directives, List<List<String>> lines) {}
 
-    /** Where a directive begins and ends in {@link #text}. */
+    /** The indices of a directive's first and last line in {@link #text}. */
     record Span(int first, int last) {}
 
     /**
@@ -42,7 +42,7 @@ public final class KeepalivedReader {
     final Map<Directive, Span> spans = new HashMap<>();
 
     private final Draft draft;
-    /** The preprocessor; empty when called from {@link #unexpanded}. */
+    /** The macro preprocessor; empty if the file is read without expanding macros. */
     private final Optional<KeepalivedMacros> macros;
 
     private final List<Directive> top = new ArrayList<>();
@@ -123,7 +123,7 @@ public final class KeepalivedReader {
             }
         };
         if (macros.isPresent()) {
-            draft.remarks.read(include, readFiles); // an import reports an unreadable file and continues
+            draft.remarks.read(include, readFiles); // records an unreadable file and continues
         } else {
             readFiles.run();
         }
@@ -195,7 +195,7 @@ public final class KeepalivedReader {
         }
     }
 
-    /** Splits a line, or a script with its arguments. A comment begins with # or ! anywhere outside quotes. */
+    /** Splits a line or a script command into words. Outside quotes, # or ! starts a comment anywhere. */
     static List<String> words(String line, boolean splitsBraces) {
         List<String> words = new ArrayList<>();
         StringBuilder word = new StringBuilder();

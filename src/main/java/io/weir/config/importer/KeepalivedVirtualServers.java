@@ -11,7 +11,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.LongStream;
 
-/** Converts the virtual servers of a keepalived file. The rest of the file stays with keepalived. */
+/** Converts the virtual servers of a keepalived file. Other parts, such as VRRP, remain keepalived's job. */
 final class KeepalivedVirtualServers {
 
     private static final int MAX_RANGE = 4096;

@@ -18,7 +18,7 @@ final class MatchKeys {
 
     final Set<Cidr> prefixes = new LinkedHashSet<>();
     final Set<String> names = new LinkedHashSet<>();
-    /** The prefix files whose format Weir can read directly. */
+    /** The ACL files that Weir can use unchanged as :allow or :deny files, with the prefixes in each. */
     final Map<Path, Set<Cidr>> files = new LinkedHashMap<>();
 
     void add(NamePattern pattern) {

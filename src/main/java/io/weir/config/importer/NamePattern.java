@@ -28,7 +28,7 @@ record NamePattern(String domain, boolean itself, boolean below) {
         return new NamePattern(normalised(name), true, false);
     }
 
-    /** Matches a suffix. With a leading dot, the domain itself does not match. */
+    /** Returns a pattern for a domain and its subdomains. With a leading dot, only the subdomains match. */
     static NamePattern suffix(String end) {
         return new NamePattern(normalised(Patterns.without(end, "^\\.")), !end.startsWith("."), true);
     }

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 final class NginxReader {
 
     private final Draft draft;
-    /** Relative includes are resolved against the main file, even in nested files. */
+    /** The top-level file. nginx resolves relative includes against its directory, even in nested files. */
     private final Path main;
 
     NginxReader(Draft draft, Path main) {
@@ -46,7 +46,7 @@ final class NginxReader {
         private final String text;
         private int at;
         private int line = 1;
-        /** Includes in an http block are not followed, because nothing in that block is imported. */
+        /** Whether the reader is inside an http block, which is not imported, so its includes are skipped. */
         private boolean isInHttp;
 
         Text(Path file, List<String> lines) {
@@ -54,7 +54,7 @@ final class NginxReader {
             this.text = String.join("\n", lines);
         }
 
-        /** @param owner the directive whose closing brace ends the block; empty at the top level of a file */
+        /** Reads the directives of a block. {@code owner} is the directive that opened it; empty at the top level. */
         void block(List<Directive> into, int depth, Optional<Directive> owner) {
             if (depth > InputFiles.MAX_DEPTH) {
                 throw refusal("blocks and includes are nested too deeply; does a file include itself?");

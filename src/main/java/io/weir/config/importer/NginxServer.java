@@ -35,7 +35,7 @@ final class NginxServer {
     private final NginxVariables variables;
     private final List<ImportedListener> listeners = new ArrayList<>();
     private final Map<String, String> options = new LinkedHashMap<>();
-    /** The last directive of each single-valued keyword. */
+    /** The directives that take a single value, by keyword. If a keyword is repeated, the last line applies. */
     private final Map<String, Directive> values = new HashMap<>();
     /** For each prefix, the index of the first allow or deny rule that names it. */
     private final Map<Cidr, Integer> firstRule = new HashMap<>();
@@ -182,7 +182,7 @@ final class NginxServer {
         variables.matchKeys.prefixes.addAll(prefixes);
     }
 
-    /** The first rule that matches the client decides. */
+    /** Evaluates the allow and deny rules for a client. The first matching rule applies. */
     private boolean isAllowed(Connection connection) {
         return firstRule.isEmpty()
                 || IntStream.rangeClosed(0, connection.clients().prefixLength())
@@ -283,7 +283,7 @@ final class NginxServer {
                 named -> named.getKey().below() ? -named.getKey().domain().length() : Integer.MIN_VALUE));
         RuleList<NginxServer> servers = new RuleList<>();
         byName.forEach(named -> servers.add(Condition.of(named.getKey()), named.getValue()));
-        // nginx applies the default server's access rules before it reads the hello.
+        // nginx applies the default server's access rules before it reads the TLS ClientHello.
         return Routing.of(
                 listener,
                 keys,

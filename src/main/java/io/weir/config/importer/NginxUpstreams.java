@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The {@code upstream} blocks of nginx, and the single servers that {@code proxy_pass} names. */
+/** Converts nginx's {@code upstream} blocks, and servers that {@code proxy_pass} names directly, to pools. */
 final class NginxUpstreams {
 
     /** The settings of a server block that affect its upstream. {@code tries} limits the attempts; 0 means no limit. */
@@ -56,7 +56,7 @@ final class NginxUpstreams {
             pool.options.put("mode", ":full-nat");
             if (upstream == null) {
                 remarks.read(pass, () -> pool.servers.add(server(pass, destination)));
-                // nginx resolves a name with variables per connection, so it need not resolve at startup.
+                // If proxy_pass contains a variable, nginx resolves the name for each connection, not at startup.
                 pool.servers.forEach(server ->
                         server.isOptional = server.isNamed() && pass.word(1).contains("$"));
             } else {
@@ -171,8 +171,8 @@ final class NginxUpstreams {
     }
 
     /**
-     * Converts nginx's passive health checks, which detect a dead server from failed connections and retry those on the
-     * next server.
+     * Converts nginx's passive health checks. nginx marks a server as down after failed connections, and retries each
+     * failed connection on the next server.
      */
     private void failover(Pool pool, Use use, Set<String> breakers) {
         int retries = Math.min((use.tries() == 0 ? pool.servers.size() : use.tries()) - 1, ProxyOption.MAX_RETRIES);
@@ -206,8 +206,8 @@ final class NginxUpstreams {
     }
 
     /**
-     * Converts the health_check directive of nginx Plus, and the check directive of Tengine, whose times are in
-     * milliseconds.
+     * Converts an active health check: the health_check directive of nginx Plus, or the check directive of Tengine.
+     * Tengine's times are in milliseconds.
      */
     private void check(Directive check, Pool pool, Use use) {
         boolean isPlus = check.keyword().equals("health_check");

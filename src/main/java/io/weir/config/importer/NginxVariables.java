@@ -33,7 +33,7 @@ final class NginxVariables {
     private final Set<String> inProgress = new HashSet<>();
     private boolean readsHello;
 
-    /** @param definitions the map, geo and split_clients blocks, by the name of their variable */
+    /** @param definitions the map, geo and split_clients blocks, keyed by the variable that each defines */
     NginxVariables(Remarks remarks, Map<String, Directive> definitions) {
         this.remarks = remarks;
         this.definitions = definitions;
@@ -43,7 +43,7 @@ final class NginxVariables {
         assigned.put(set.word(1).replace("$", ""), set);
     }
 
-    /** @param withHello whether ssl_preread is on; otherwise every server name is empty */
+    /** Compiles a string with variables. Unless {@code withHello} (ssl_preread) is set, the server name is empty. */
     Function<Connection, String> template(Directive origin, String text, boolean withHello) {
         readsHello = withHello;
         return template(origin, text);

@@ -12,7 +12,7 @@ final class Patterns {
 
     private Patterns() {}
 
-    /** @param regex a constant, never input, because the cache is unbounded */
+    /** Like {@link String#matches}. The regex must be a constant, because the pattern cache has no size limit. */
     static boolean matches(String text, String regex) {
         return COMPILED.computeIfAbsent(regex, Pattern::compile).matcher(text).matches();
     }

@@ -14,7 +14,7 @@ final class Pool {
 
     final Directive origin;
     final List<Server> servers = new ArrayList<>();
-    /** The proxy keys that this pool needs, with their values as EDN. */
+    /** The configuration keys that a proxy needs in order to use this pool, with their values as EDN. */
     final Map<String, String> options = new LinkedHashMap<>();
 
     Pool(Directive origin) {

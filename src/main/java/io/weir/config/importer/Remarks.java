@@ -97,7 +97,6 @@ final class Remarks {
         }
     }
 
-    /** All remarks, in the order of the input. */
     List<Remark> all() {
         return remarks.stream()
                 .sorted(Comparator.comparing(
@@ -106,7 +105,7 @@ final class Remarks {
                 .toList();
     }
 
-    /** Groups the remarks with the same text, severity and file, in the order of their first lines. */
+    /** Groups remarks that have the same text, severity and file. The groups are in order of first occurrence. */
     static Collection<List<Remark>> grouped(List<Remark> remarks) {
         Map<List<Object>, List<Remark>> alike = new LinkedHashMap<>();
         remarks.forEach(remark -> alike.computeIfAbsent(

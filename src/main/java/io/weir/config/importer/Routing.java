@@ -41,7 +41,7 @@ record Routing(
         return new Routing(Optional.of(pool), Map.of(), Map.of(), List.of(), List.of(), false);
     }
 
-    /** @param loss receives a message for each behavior that Weir cannot reproduce */
+    /** Evaluates the rules for a listener. Each behavior that Weir cannot reproduce is reported to {@code loss}. */
     static Routing of(ImportedListener listener, MatchKeys matchKeys, Rules rules, Consumer<String> loss) {
         if ((long) matchKeys.prefixes.size() * matchKeys.names.size() > MAX_KINDS) {
             throw new Unsupported("it has too many prefixes and server names together; split the service");
@@ -49,7 +49,7 @@ record Routing(
         return new Trial(listener, matchKeys, rules, loss).routing();
     }
 
-    /** The distinct pools, the default pool first. */
+    /** Returns the distinct server pools of all routes, starting with the default pool. */
     List<Pool> pools() {
         return Stream.of(Stream.of(defaultPool), bySource.values().stream(), byName.values().stream())
                 .flatMap(pools -> pools)

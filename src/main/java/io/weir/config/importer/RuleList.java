@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * An ordered list of rules in which the first match wins. {@link Routing} queries it for every name and prefix, so a
- * linear search would take quadratic time. The rules are therefore indexed by the keys of their conditions.
+ * An ordered list of rules in which the first match wins. The rules are indexed by the prefixes and names in their
+ * conditions. {@link Routing} queries the list once for every name and prefix, so a linear search would be quadratic.
  */
 final class RuleList<T> {
 
@@ -50,8 +50,8 @@ final class RuleList<T> {
     }
 
     /**
-     * Returns the result of the first matching rule. Rules are tested strictly in order, so that a later condition
-     * cannot throw if an earlier rule matches.
+     * Returns the result of the first matching rule. Later rules are never evaluated, because an unsupported condition
+     * in one of them would throw an exception.
      */
     Optional<T> first(Connection connection) {
         List<List<Rule<T>>> candidates = candidates(connection);

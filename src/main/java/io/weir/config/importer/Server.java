@@ -7,14 +7,13 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** An imported server, which becomes a target. */
+/** A backend server from the imported file, which becomes a Weir target. */
 final class Server {
 
     private static final Pattern HOST = Pattern.compile("[A-Za-z0-9_.-]{1," + Destination.MAX_HOST_LENGTH + "}");
 
     final Directive origin;
     String name = "";
-    /** An address or a DNS name. */
     String host = "";
     /** The port. 0 means the port that the client connected to, plus {@link #portOffset}. */
     int port;
@@ -60,7 +59,7 @@ final class Server {
         return (host.contains(":") ? "[" + host + "]" : host) + (atPort == 0 ? "" : ":" + atPort);
     }
 
-    /** A copy for use as the only server of a pool, with the default weight and not as a backup. */
+    /** Returns a copy for a single-server pool. The copy has the default weight and is not a backup. */
     Server alone() {
         Server copy = new Server(origin);
         copy.name = name;

@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
-/**
- * A valid directive that Weir cannot reproduce, and that cannot be safely ignored. The message has the reason and
- * advice.
- */
+/** Thrown for a valid directive that Weir can neither reproduce nor safely ignore. The message says what to do. */
 final class Unsupported extends RuntimeException {
 
     private static final long serialVersionUID = 1;

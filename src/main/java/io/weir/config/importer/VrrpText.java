@@ -173,7 +173,7 @@ final class VrrpText {
         String command = instances.stream()
                 .flatMap(VrrpText::addresses)
                 .distinct()
-                .map(IpAddress::toString) // weir-vips compares this with the output of "ip address"
+                .map(IpAddress::toString) // canonical form, to match the output of "ip address"
                 .collect(Collectors.joining(" ", "\"/usr/bin/bash /usr/lib/weir/weir-vips ", "\""));
         Optional<Directive> first = instances.stream()
                 .filter(instance -> addresses(instance).findAny().isPresent())

@@ -137,7 +137,9 @@ final class CheckOptionKeys {
                         .maybe(EXPECT, "nothing", Step::expect));
     }
 
-    /** @param forms the forms that are allowed besides plain text, each written as a map */
+    /**
+     * Accepts a payload as a plain string, or as a map such as {@code {:hex "0a"}} in one of the given {@code forms}.
+     */
     private static Kind<Payload> payload(List<Form> forms, String allowed) {
         Kind<Payload> map = Structure.<Payload>of(allowed, keys -> {
             List<Payload> found = new ArrayList<>();

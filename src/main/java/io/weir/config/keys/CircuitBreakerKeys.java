@@ -9,7 +9,6 @@ import io.weir.config.schema.Structure;
 import io.weir.model.CircuitBreaker;
 import java.util.Optional;
 
-/** The keys of {@code :circuit-breaker}, in a proxy and in the settings. */
 public final class CircuitBreakerKeys {
 
     public static final Structure<CircuitBreaker> STRUCTURE = Structure.of(

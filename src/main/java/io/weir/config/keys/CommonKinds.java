@@ -8,10 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * Value types that several sections use. They are in a separate class to avoid static initialization cycles between
- * those sections.
- */
+/** Shared value types. They are in their own class to avoid static initialization cycles between the key classes. */
 final class CommonKinds {
 
     static final String NAMES = "names are 1 to 64 of A-Z a-z 0-9 . _ -";
@@ -20,7 +17,7 @@ final class CommonKinds {
 
     private CommonKinds() {}
 
-    /** Returns empty for an empty list, so that its key is not written. */
+    /** Wraps a list in an Optional that is empty for an empty list, so that the key is omitted from the output. */
     static <T> Optional<List<T>> some(List<T> list) {
         return Optional.of(list).filter(all -> !all.isEmpty());
     }

@@ -14,7 +14,6 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
-/** The keys of {@code :health-check} and {@code :health-check-defaults}. */
 public final class HealthCheckKeys {
 
     private static final Kind<HealthCheck.Type> TYPE = Kind.oneOf(HealthCheck.Type.class);
@@ -99,8 +98,8 @@ public final class HealthCheckKeys {
     }
 
     /**
-     * Groups consecutive status codes for writing. Only long runs become ranges, because earlier versions cannot read
-     * ranges and should still be able to read typical lists.
+     * Groups consecutive HTTP status codes for output. Only long runs are written as ranges. Earlier Weir versions
+     * cannot parse ranges, so this keeps typical lists readable for them.
      */
     private static List<List<Integer>> ranges(List<Integer> codes) {
         List<List<Integer>> ranges = new ArrayList<>();

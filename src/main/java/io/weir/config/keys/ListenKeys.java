@@ -15,7 +15,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** The keys of a proxy's {@code :listen}, and the rule for names of interfaces. */
 public final class ListenKeys {
 
     static final String ALLOWED = "write a map such as {:address \"192.0.2.80\" :port 80}";
@@ -96,7 +95,7 @@ public final class ListenKeys {
                         : Optional.of(listen));
     }
 
-    /** Reads the VIPs. {@code :local} is returned as an empty list. */
+    /** Reads the VIPs. Returns an empty list for {@code :local}, which means every address of this host. */
     private static Optional<List<IpAddress>> addresses(Keys<Listen> keys) {
         Optional<List<IpAddress>> one = keys.key(
                         "address",
@@ -115,7 +114,7 @@ public final class ListenKeys {
                 : one.or(() -> several);
     }
 
-    /** Reads {@code :port} or {@code :ports}. The latter is written only if there are several ports. */
+    /** Reads {@code :port} or {@code :ports}. The output uses {@code :ports} only for several ports. */
     private static Optional<List<PortRange>> ports(Keys<Listen> keys) {
         Optional<PortRange> one = keys.key("port", "TCP and UDP port, or a range: `\"10000-10100\"`")
                 .maybe(

@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /**
- * Reads the keys of {@link ProxyOption}s. Default values are never written, so that an earlier version can read the
- * configuration unless it uses a newer option.
+ * Reads the configuration keys for {@link ProxyOption}s. Default values are omitted from the output, so that an earlier
+ * Weir version can read any configuration that does not use a newer option.
  */
 final class OptionKeys {
     private final Keys<Proxy> keys;

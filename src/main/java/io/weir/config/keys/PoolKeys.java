@@ -12,7 +12,7 @@ import io.weir.model.StoredPersistence;
 import io.weir.model.UseBackups;
 import java.util.Optional;
 
-/** The keys of a proxy for access control and target selection. */
+/** Declares a proxy's configuration keys for access control and target selection. */
 public final class PoolKeys {
     public static final Structure<StoredPersistence> STORED = Structure.of(
             "write true, false or a map such as {:timeout-sec 600}",
@@ -27,7 +27,7 @@ public final class PoolKeys {
                     keys.key("group", "proxies with the same name send a client to the same host")
                             .maybe(CommonKinds.NAME, "the proxy's name", StoredPersistence::group))));
 
-    /** The value of {@code :session-persistence}: true for hash-based persistence, or a map for stored persistence. */
+    /** The parsed {@code :session-persistence}: true selects targets by hash, and a map stores them in a table. */
     record Persistence(boolean isComputed, Optional<StoredPersistence> stored) {
         static final Persistence NONE = new Persistence(false, Optional.empty());
 

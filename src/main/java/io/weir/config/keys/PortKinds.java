@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Ports of listeners: numbers, and ranges as strings. */
+/** Parses listener ports. A single port is a number, and a range is a string such as "10000-10100". */
 final class PortKinds {
 
     static final String RANGES = "write a vector of ports and ranges such as [443 \"10000-10100\"]";

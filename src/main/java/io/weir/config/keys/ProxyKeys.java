@@ -34,7 +34,7 @@ public final class ProxyKeys {
 
     private static final String SOME_ADDRESSES = "write :auto, or a vector of addresses such as [\"10.0.0.81\"]";
 
-    /** A list of source addresses. {@code :auto} is read as an empty list. */
+    /** Accepts a list of source NAT addresses, or {@code :auto}, which is read as an empty list. */
     static final Kind<List<IpAddress>> SOURCE_ADDRESSES = sourceAddresses();
 
     public static final Structure<Proxy> STRUCTURE = under(Settings.DEFAULT).named("Proxy");
@@ -56,7 +56,7 @@ public final class ProxyKeys {
         private final Kind<List<SourceRoute>> sourceRoutes;
         private final Kind<List<SniRoute>> sniRoutes;
 
-        /** @param listener the ports of the listener, if it has several */
+        /** @param listener the proxy's ports if it listens on several; otherwise empty */
         Targets(HealthCheck healthDefaults, List<PortRange> listener) {
             group = new GroupKind(healthDefaults, listener);
             sourceRoutes =

@@ -23,7 +23,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The keys of a target. {@link GroupKind} reads them, because a target's defaults depend on its proxy. */
+/** Declares the configuration keys of a target. {@link GroupKind} parses them with the defaults of the proxy. */
 public final class TargetKeys {
 
     static final String ALLOWED =
@@ -51,7 +51,6 @@ public final class TargetKeys {
                     TargetKeys::address, Endpoint::scopedAddress, "write an IPv4 or IPv6 address as a string")
             .checked(TargetKeys::refuseNoHost);
 
-    /** A target with the options that its group stores for it. */
     public record Member(Target target, TargetOptions options, boolean isOptional) {}
 
     /** Used only for output and the JSON schema. Parsing needs a proxy's defaults: see {@link #read}. */
@@ -80,7 +79,7 @@ public final class TargetKeys {
         return HostName.parse(text);
     }
 
-    /** A partly parsed target. Parts with errors are empty. */
+    /** A target while it is being parsed. A field is empty if its value was invalid. */
     record Draft(
             Keys<Member> keys,
             Optional<Destination> destination,

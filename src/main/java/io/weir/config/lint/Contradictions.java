@@ -32,11 +32,7 @@ public final class Contradictions {
         this.findings = findings;
     }
 
-    /**
-     * Adds all contradictions to the findings.
-     *
-     * @param proxies the proxies without errors, by their index in the file
-     */
+    /** Reports all contradictions to {@code findings}. {@code proxies} has the valid proxies, by index in the file. */
     public static void find(
             SortedMap<Integer, Proxy> proxies, Settings settings, Lines lines, ConfigFindings findings) {
         Contradictions contradictions = new Contradictions(List.copyOf(proxies.keySet()), lines, findings);

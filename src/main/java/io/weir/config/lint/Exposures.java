@@ -23,9 +23,9 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Finds settings and file permissions that let others read or control a node. These are only warnings, because each can
- * be intended. Unsafe settings that are never intended are refused by {@link io.weir.config.RunConditions} and by the
- * readers of key files.
+ * Warns about settings and file permissions that let others read or control a node. These are only warnings, because
+ * they may be intentional. Settings that are always unsafe are refused instead, by {@link io.weir.config.RunConditions}
+ * and when key files are read.
  */
 public final class Exposures {
 

@@ -33,7 +33,7 @@ import java.util.stream.Stream;
 /** Finds valid settings that have no effect, or probably not the intended one. */
 public final class IneffectiveSettings {
 
-    /** Sections that do nothing unless they are switched on. */
+    /** The configuration sections that have no effect without {@code :enabled true}. */
     private static final List<String> SWITCHED =
             List.of("metrics", "admin-api", "access-log", "cluster", "circuit-breaker");
 
@@ -49,7 +49,7 @@ public final class IneffectiveSettings {
     private final Lines lines;
     private final ConfigFindings findings = new ConfigFindings();
 
-    /** Whether targets are checked at all. */
+    /** Whether health checks are enabled. */
     private final boolean enabled;
 
     private IneffectiveSettings(Desired desired, Lines lines) {
@@ -164,7 +164,9 @@ public final class IneffectiveSettings {
         }
     }
 
-    /** Warns about a section without {@code :enabled}. An explicit {@code :enabled false} is intended. */
+    /**
+     * Warns about a section that has keys but no {@code :enabled}. An explicit {@code :enabled false} is not reported.
+     */
     private void section(String path) {
         if (lines.at(path) instanceof Edn.Table table
                 && !table.entries().isEmpty()
@@ -298,7 +300,7 @@ public final class IneffectiveSettings {
         }
     }
 
-    /** Warns about HTTP keys in a check of another type. */
+    /** Warns about HTTP-only keys in a health check that does not use HTTP. */
     private void onlyOfHttp(String check, HealthCheck.Type type) {
         if (type == HealthCheck.Type.HTTP || type == HealthCheck.Type.HTTPS || type == HealthCheck.Type.NONE) {
             return;

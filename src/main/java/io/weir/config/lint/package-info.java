@@ -1,5 +1,5 @@
 /**
- * Checks across keys that are each valid: finds settings that contradict each other, have no effect, or let others read
- * or control the node.
+ * Finds problems that involve several configuration keys: settings that contradict each other, have no effect, or let
+ * others read or control the node.
  */
 package io.weir.config.lint;

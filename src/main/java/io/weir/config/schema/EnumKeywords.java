@@ -14,7 +14,7 @@ public final class EnumKeywords {
         return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** The constants by keyword, in declaration order, which is also their order in error messages. */
+    /** Maps each keyword to its enum constant, in declaration order. Error messages list the keywords in this order. */
     static <E extends Enum<E>> Map<String, E> of(Class<E> type) {
         Map<String, E> words = new LinkedHashMap<>();
         EnumSet.allOf(type).forEach(constant -> words.put(of(constant), constant));

@@ -36,7 +36,7 @@ public final class HostName {
     }
 
     /**
-     * Validates the value of a Host header, a name or an address with an optional port, and returns it unchanged.
+     * Validates an HTTP Host header (a name or address, with an optional port), and returns it unchanged.
      *
      * @throws IllegalArgumentException if the value is invalid
      */

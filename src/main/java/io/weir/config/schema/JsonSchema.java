@@ -4,12 +4,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Builds JSON schemas (2020-12, which OpenAPI 3.1 uses) as plain trees. */
+/** Builds JSON schemas as nested maps. The schema version is 2020-12, which OpenAPI 3.1 uses. */
 public final class JsonSchema {
 
     private JsonSchema() {}
 
-    /** A schema of the named type. {@code more} has further keywords, each followed by its value. */
+    /** Returns a JSON schema for the type {@code name}. {@code more} holds alternating schema keywords and values. */
     public static Map<String, Object> type(String name, Object... more) {
         Map<String, Object> schema = new LinkedHashMap<>();
         schema.put("type", name);

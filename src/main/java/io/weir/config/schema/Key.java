@@ -5,12 +5,13 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * One key of a configuration map that is parsed into a record. {@link Keys} declares it.
+ * Describes one configuration key, as declared through {@link Keys}. A key is required if it has neither {@code
+ * fallback} nor {@code otherwise}.
  *
- * @param value gets the value from a record; an empty result means that the key is not written
+ * @param value the getter for the key's value; if it returns empty, the key is omitted from the output
  * @param fallback the default value; empty if there is none
- * @param otherwise describes what a missing key means if there is no default value. A key with neither is required.
- * @param meaning the description in the manual
+ * @param otherwise the manual's text for what a missing key means, if there is no default value
+ * @param meaning the key's description in the manual
  */
 public record Key<R, T>(
         String name,

@@ -37,12 +37,12 @@ public final class Keys<R> {
         return List.copyOf(keys);
     }
 
-    /** Returns a view for declaring keys whose change may need a restart. */
+    /** Returns a view that marks each key declared through it with the given restart requirement. */
     public Keys<R> restart(Restart needed) {
         return new Keys<>(section, defaults, needed, declared);
     }
 
-    /** Returns a view for declaring keys of this map whose values are stored in a nested record. */
+    /** Returns a view for declaring keys that are stored in a nested record, which {@code part} extracts. */
     public <P> Keys<P> part(Function<R, P> part) {
         return new Keys<>(section, defaults.map(part), restart, key -> declared.accept(key.within(part)));
     }
@@ -61,7 +61,6 @@ public final class Keys<R> {
         return section.has(name);
     }
 
-    /** The map's place in the file, for error messages. */
     public String place() {
         return section.place();
     }
@@ -76,7 +75,7 @@ public final class Keys<R> {
         return section.refuse(name, message);
     }
 
-    /** Reports unknown keys now, so that they precede the errors from cross-checks of values. */
+    /** Reports unknown keys immediately, so that these errors come before any errors about conflicting values. */
     public void close() {
         section.close();
     }

@@ -1,6 +1,6 @@
 package io.weir.config.schema;
 
-/** A keyword; its name is kept without the colon, which is also how JSON shows it. */
+/** An EDN keyword. The name does not include the colon, and JSON output shows it as a plain string. */
 public record Keyword(String name) {
     @Override
     public String toString() {

@@ -25,13 +25,12 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
-/** A type of value in the configuration: how it is read and written, and its JSON schema. */
+/** A type of configuration value, such as a port or a duration. It defines the parsing, output and JSON schema. */
 public interface Kind<T> extends Reader<T> {
 
     /** Converts a value to its {@link io.weir.config.ConfigTree} form. Reading that form returns an equal value. */
     Object write(T value);
 
-    /** The JSON schema of the written value. */
     Map<String, Object> schema();
 
     /** Creates a value type from its functions. The JSON schema is rarely needed, so it is built on demand. */
@@ -54,12 +53,12 @@ public interface Kind<T> extends Reader<T> {
         };
     }
 
-    /** Adds a validation rule, which either reports an error or returns the value. */
+    /** Returns this type with an additional validation rule. The rule either reports an error or returns the value. */
     default Kind<T> checked(BiFunction<Value, T, Optional<T>> rule) {
         return of(value -> read(value).flatMap(found -> rule.apply(value, found)), this::write, this::schema);
     }
 
-    /** A whole number from min to max. Errors start with {@code subject}, for example "weights are". */
+    /** Accepts an integer from min to max. Error messages start with {@code subject}, such as "weights are". */
     static Kind<Integer> whole(String subject, int min, int max) {
         return number(subject, min, max, Math::toIntExact, number -> number);
     }
@@ -68,12 +67,10 @@ public interface Kind<T> extends Reader<T> {
         return whole("ports are", 1, PortRange.MAX_PORT);
     }
 
-    /** A duration, written in milliseconds. */
     static Kind<Duration> millis(long min, long max) {
         return number("milliseconds here are", min, max, Duration::ofMillis, Duration::toMillis);
     }
 
-    /** A duration, written in seconds. */
     static Kind<Duration> seconds(long min, long max) {
         return number("seconds here are", min, max, Duration::ofSeconds, Duration::toSeconds);
     }
@@ -108,7 +105,7 @@ public interface Kind<T> extends Reader<T> {
                 () -> JsonSchema.type("boolean"));
     }
 
-    /** A string that is not blank. */
+    /** Accepts any string that is not blank. */
     static Kind<String> text(String allowed) {
         return of(
                 value -> value.edn() instanceof Edn.Text text && !text.value().isBlank()
@@ -140,7 +137,7 @@ public interface Kind<T> extends Reader<T> {
                 reader, key -> key, () -> JsonSchema.type("string", "pattern", "^" + pattern + "$", "writeOnly", true));
     }
 
-    /** A string that matches a regular expression. */
+    /** Accepts a string that matches a regular expression. */
     static Kind<String> text(String expression, String allowed) {
         Pattern pattern = Pattern.compile(expression);
         return of(
@@ -152,7 +149,7 @@ public interface Kind<T> extends Reader<T> {
                 () -> JsonSchema.type("string", "pattern", "^" + expression + "$"));
     }
 
-    /** A keyword for one of the constants of an enum. */
+    /** Accepts a keyword that names one of the constants of an enum. */
     static <E extends Enum<E>> Kind<E> oneOf(Class<E> type) {
         Map<String, E> words = EnumKeywords.of(type);
         String allowed = "write :" + String.join(" or :", words.keySet());
@@ -202,7 +199,7 @@ public interface Kind<T> extends Reader<T> {
         return of(reader, writer, () -> JsonSchema.type("string"));
     }
 
-    /** A string that is converted by a parser, and written back with {@code toString}. */
+    /** Accepts a string and converts it with {@code parser}. The output uses the value's {@code toString}. */
     static <T> Kind<T> parsed(Function<String, T> parser, String allowed) {
         return parsed(parser, Object::toString, allowed);
     }
@@ -240,7 +237,7 @@ public interface Kind<T> extends Reader<T> {
         return of(reader, Path::toString, text::schema);
     }
 
-    /** An absolute path. */
+    /** Accepts an absolute path. */
     static Kind<Path> wholePath(String allowed) {
         return path().checked(
                         (value, path) -> path.isAbsolute() && path.normalize().getNameCount() > 0
@@ -248,7 +245,6 @@ public interface Kind<T> extends Reader<T> {
                                 : value.refuseFor(allowed));
     }
 
-    /** A vector with items of one type. */
     static <T> Kind<List<T>> vectorOf(Kind<T> kind, String allowed) {
         return of(
                 items(kind, allowed),
@@ -285,16 +281,12 @@ public interface Kind<T> extends Reader<T> {
                 () -> JsonSchema.type("object", "additionalProperties", kind.schema()));
     }
 
-    /** Converts this kind's values to and from another type. */
+    /** Returns a value type that converts with {@code forth} after parsing, and with {@code back} before output. */
     default <U> Kind<U> as(Function<T, U> forth, Function<U, T> back) {
         return of(value -> read(value).map(forth), found -> write(back.apply(found)), this::schema);
     }
 
-    /**
-     * A value that can be written either in a plain form or as a map.
-     *
-     * @param isMap whether a value is written as the map
-     */
+    /** Accepts a value either in a plain form or as a map. {@code isMap} chooses the form for output. */
     static <T> Kind<T> orMap(Kind<T> plain, Kind<T> map, Predicate<T> isMap) {
         return of(
                 value -> (value.edn() instanceof Edn.Table ? map : plain).read(value),
@@ -311,7 +303,7 @@ public interface Kind<T> extends Reader<T> {
         });
     }
 
-    /** A vector with items of one type and without duplicates. */
+    /** Accepts a vector without duplicates. */
     static <T> Kind<List<T>> distinct(Kind<T> kind, String allowed) {
         Reader<List<T>> reader = value -> {
             Set<T> seen = new HashSet<>();
@@ -323,7 +315,7 @@ public interface Kind<T> extends Reader<T> {
         return of(reader, any::write, any::schema);
     }
 
-    /** A vector that is not empty. */
+    /** Restricts a vector type to non-empty vectors. */
     static <T> Kind<List<T>> atLeastOne(Kind<List<T>> kind, String allowed) {
         Kind<List<T>> some = kind.checked((value, found) ->
                 found.isEmpty() ? value.refuse("found an empty vector; " + allowed) : Optional.of(found));

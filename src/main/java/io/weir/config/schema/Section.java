@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** A map in the file, whose keys are read one by one. {@link #close} reports the keys that were not read as unknown. */
+/** A configuration map whose keys are read one by one. {@link #close} reports any unread key as unknown. */
 public final class Section {
 
     private final Value whole;
@@ -24,7 +24,7 @@ public final class Section {
         this.whole = whole;
     }
 
-    /** Opens a map. For any other value, adds an error and returns nothing. */
+    /** Starts reading a map. If the value is not a map, reports an error and returns empty. */
     public static Optional<Section> open(Value value, String allowed) {
         if (!(value.edn() instanceof Edn.Table table)) {
             return value.refuseFor(allowed);
@@ -34,7 +34,7 @@ public final class Section {
         return Optional.of(section);
     }
 
-    /** An empty map, whose errors are ignored. */
+    /** Returns a section with no keys, whose errors are discarded. */
     static Section empty() {
         return new Section(new Value(new Edn.Table(List.of(), Edn.NO_LINE), "", new ConfigFindings()));
     }
@@ -72,7 +72,7 @@ public final class Section {
         return written(key).isPresent();
     }
 
-    /** An optional key. Nil has the same meaning as a missing key. */
+    /** Reads an optional key. A nil value counts as missing. */
     <T> Optional<T> maybe(String key, Reader<T> reader) {
         known.add(key);
         return written(key).flatMap(reader::read);

@@ -28,12 +28,12 @@ public record Structure<R>(
         Map<String, Object> rules)
         implements Kind<R> {
 
-    /** A map whose keys all have defaults. */
+    /** Describes a map in which every key has a default value. */
     public static <R> Structure<R> of(String allowed, R defaults, Function<Keys<R>, Optional<R>> record) {
         return of(allowed, Optional.of(defaults), record);
     }
 
-    /** A map with required keys. */
+    /** Describes a map that has required keys. */
     public static <R> Structure<R> of(String allowed, Function<Keys<R>, Optional<R>> record) {
         return of(allowed, Optional.empty(), record);
     }
@@ -84,7 +84,7 @@ public record Structure<R>(
         return name.isEmpty() ? definition() : JsonSchema.reference(name);
     }
 
-    /** The full JSON schema, never a reference. */
+    /** Returns the full JSON schema, even for a named schema that is normally represented by a $ref. */
     public Map<String, Object> definition() {
         Map<String, Object> properties = new LinkedHashMap<>();
         keys.forEach(key -> properties.put(key.name(), key.kind().schema()));

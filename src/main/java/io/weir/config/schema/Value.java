@@ -9,10 +9,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/** A value of the document with its path. Readers report errors through {@link #refuse}. */
+/** A configuration value with its path, and the list that collects its errors. */
 public record Value(Edn edn, String path, ConfigFindings findings) {
 
-    /** Reports an error at this value. Always returns empty, so that a reader can return the call's result. */
+    /** Reports an error for this value. Always returns empty, so that a parser can write {@code return refuse(…)}. */
     public <T> Optional<T> refuse(String message) {
         findings.add(path, edn.line(), message);
         return Optional.empty();
@@ -41,7 +41,7 @@ public record Value(Edn edn, String path, ConfigFindings findings) {
         };
     }
 
-    /** The place of the value, for error messages. */
+    /** Describes the value's location for an error message: its line or, for JSON input, its path. */
     String place() {
         return edn.line() == Edn.NO_LINE ? "as " + path : "on line " + edn.line();
     }
@@ -51,7 +51,7 @@ public record Value(Edn edn, String path, ConfigFindings findings) {
         if (!(edn instanceof Edn.Vector vector)) {
             return refuseFor(allowed);
         }
-        // The paths are built on demand, because a large file has many values and few errors.
+        // Build each item's path lazily, because paths are needed only for errors.
         List<Integer> indices =
                 IntStream.range(0, vector.items().size()).boxed().toList();
         return Optional.of(

@@ -122,7 +122,7 @@ public record BackendDraft(
         return "weir-backend-" + proxy + ".service";
     }
 
-    /** A systemd unit that runs the commands at each boot, before any server starts, and again when nftables.service restarts. */
+    /** Returns a systemd unit that runs the setup commands early at boot, and again whenever nftables restarts. */
     public String unit() {
         return """
                 [Unit]

@@ -117,8 +117,8 @@ final class ConfigurationDraft {
     }
 
     /**
-     * Names the proxy of a VIP. The first VIP gets the plain name. The first VIP of the other address family gets the
-     * suffix -v4 or -v6, and further VIPs get a number.
+     * Returns the proxy name for a VIP. The first VIP uses the service name. The first VIP of the other address family
+     * gets the suffix -v4 or -v6, and further VIPs get a number.
      */
     private static String name(SetupRequest request, IpAddress vip) {
         int position = request.vips().indexOf(vip);
@@ -172,7 +172,7 @@ final class ConfigurationDraft {
         return request.protocol() == Protocol.UDP ? "" : " :health-check {:port " + first.replaceFirst("-.*", "") + "}";
     }
 
-    /** UDP services get no default check, because only the operator knows which request they answer. */
+    /** Returns the health check settings. UDP gets no default check, because a valid request depends on the service. */
     private static String checks(SetupRequest request) {
         return request.protocol() == Protocol.UDP ? """
                   ;; To check the targets, give the proxy a :health-check such as {:type :dns}, {:type :udp} or {:type :ping}
@@ -181,7 +181,7 @@ final class ConfigurationDraft {
                   :health-check-defaults {:type :tcp :interval-ms 2000 :timeout-ms 1000}""";
     }
 
-    /** The keys for keepalived or BIRD, whichever directs the VIPs' traffic to this host. */
+    /** Returns the settings that connect Weir to keepalived (for VRRP) or to BIRD (for BGP). */
     private static String vipKeys(SetupRequest request) {
         if (request.isPair()) {
             return "\n  ;; Where keepalived says which node has the VIPs: its vrrp_notify_fifo.\n  :vrrp-notify-fifo \"/run/weir/vrrp\"";

@@ -217,10 +217,7 @@ record InterfacePlacement(
         return request.vips().stream().map(IpAddress::family).distinct();
     }
 
-    /**
-     * The client-facing interface: the one whose network contains the VIP, or else the one that the route to the VIP
-     * uses.
-     */
+    /** Finds a VIP's client-facing interface: by subnet if possible, and otherwise by a route lookup. */
     private static String clients(IpAddress vip, Network network) {
         return inNetworkOf(vip, network)
                 .or(() -> network.addresses().stream()

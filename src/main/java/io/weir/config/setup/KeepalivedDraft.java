@@ -38,7 +38,7 @@ final class KeepalivedDraft {
         String hostName = word(network.hostName());
         IpAddress peer = request.peer().orElseThrow();
         IpAddress own = place.own().orElseThrow();
-        // The priorities differ, so that one host wins if both start at the same time.
+        // Give the two hosts different VRRP priorities, so that one wins the election if both start together.
         int priority = own.compareTo(peer) < 0 ? 254 : 253;
         Map<IpAddress, Place> vips = new LinkedHashMap<>();
         place.clients()
@@ -105,13 +105,13 @@ final class KeepalivedDraft {
         return word.isEmpty() ? "weir" : word;
     }
 
-    /** Derives the virtual router ID from an address, so that both hosts get the same ID and other pairs rarely do. */
+    /** Derives the VRRP router ID from an address. Both hosts compute the same ID, and other pairs rarely share it. */
     private static int number(IpAddress address) {
         int last = address.bytes()[address.bytes().length - 1] & 0xff;
         return last == 0 ? 1 : last;
     }
 
-    /** A VRRP instance has one address family. Addresses of the other family go into virtual_ipaddress_excluded. */
+    /** Formats a VRRP instance. It has one address family, so other addresses go into virtual_ipaddress_excluded. */
     private static String instance(
             String name, int number, int priority, Map<IpAddress, Place> addresses, Optional<Unicast> unicast) {
         Family family = unicast.map(way -> way.peer().family())

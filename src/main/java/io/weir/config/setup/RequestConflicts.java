@@ -8,12 +8,12 @@ import io.weir.model.Mode;
 import java.util.List;
 import java.util.Optional;
 
-/** Finds contradictions within a setup request that do not depend on the host. */
+/** Checks that the options of a setup request are consistent with each other, without examining the host. */
 final class RequestConflicts {
 
     private RequestConflicts() {}
 
-    /** @throws SetupException with the first contradiction and its fix */
+    /** Throws a {@link SetupException} that describes the first conflict in the request and how to fix it. */
     static void refuse(SetupRequest request) {
         request.vips().forEach(vip -> requireTarget(vip, request));
         request.peering().ifPresent(peering -> refusePeering(peering, request));
@@ -127,7 +127,7 @@ final class RequestConflicts {
         request.targets().forEach(target -> requireVip(target, request));
     }
 
-    /** A VRRP advert must list at least one address of the family in which it is sent. */
+    /** Validates a unicast VRRP request. An advert must list at least one address of the family that it is sent in. */
     private static void refuseUnicast(SetupRequest request) {
         IpAddress peer = request.peer()
                 .orElseThrow(() -> new SetupException(

@@ -15,7 +15,7 @@ public final class SetupException extends RuntimeException {
         this.parts = List.of(parts);
     }
 
-    /** The parts of the request that may need to change, the most likely one first. */
+    /** Returns the parts of the setup request that the user may need to change, starting with the most likely. */
     public List<Part> parts() {
         return parts;
     }

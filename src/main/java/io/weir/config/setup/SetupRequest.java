@@ -50,7 +50,7 @@ public record SetupRequest(
         return peer.isPresent() && peering.isEmpty();
     }
 
-    /** All other load balancers. */
+    /** Returns the addresses of all load balancers except this host. */
     public List<IpAddress> peers() {
         return Stream.concat(peer.stream(), peering.stream().flatMap(all -> all.morePeers().stream()))
                 .distinct()

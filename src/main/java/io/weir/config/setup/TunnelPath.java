@@ -18,9 +18,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The path of a tunnel from the nodes to the servers.
+ * Describes the network path of a DSR tunnel from the load balancers to the servers.
  *
- * @param senders the addresses that the nodes may send from
+ * @param senders the prefixes from which the load balancers may send tunnel packets
  * @param mtu the size of the largest outer packet
  */
 public record TunnelPath(List<Cidr> senders, int mtu) {

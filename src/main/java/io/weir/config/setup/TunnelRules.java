@@ -26,7 +26,7 @@ final class TunnelRules {
 
     private TunnelRules() {}
 
-    /** The nft commands. The systemd unit quotes them, so they must have no single quote, $ or backslash. */
+    /** Returns the nft commands. They must contain no single quote, $ or backslash, as a systemd unit quotes them. */
     static List<String> commands(BackendDraft draft) {
         String own = "from_" + draft.proxy();
         List<String> commands = new ArrayList<>(List.of(

@@ -88,12 +88,12 @@ public final class BpfMap implements AutoCloseable {
         return info.keySize();
     }
 
-    /** Bytes of a value in user space. A per-CPU map has one value for each possible CPU. */
+    /** Returns the size of a value in bytes. For a per-CPU map, this is the total for all possible CPUs. */
     public int valueSize() {
         return valueSize;
     }
 
-    /** Bytes between the values of two CPUs. */
+    /** Returns the distance in bytes between the values of consecutive CPUs in a per-CPU map. */
     public int cpuStride() {
         return roundUp(info.valueSize());
     }
@@ -163,7 +163,7 @@ public final class BpfMap implements AutoCloseable {
         }
     }
 
-    /** @return whether the key existed */
+    /** Deletes a key, and returns whether it existed. */
     public boolean delete(MemorySegment key) {
         try {
             return found("deleting from", (int) DELETE.invokeExact(descriptor(), key));
@@ -206,7 +206,7 @@ public final class BpfMap implements AutoCloseable {
         }
     }
 
-    /** The fallback for maps that do not support batches. */
+    /** Visits the entries one key at a time, for maps that do not support batch lookups. */
     private void walkOneByOne(BiPredicate<MemorySegment, MemorySegment> visitor) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment key = arena.allocate(keySize(), 8);
@@ -255,7 +255,7 @@ public final class BpfMap implements AutoCloseable {
         Pins.pin(descriptor(), path);
     }
 
-    /** Another descriptor for the same map, which is closed separately. */
+    /** Returns a second handle for this map with its own descriptor. The caller must close it. */
     public BpfMap duplicate() {
         return new BpfMap(Libc.duplicate(descriptor()));
     }

@@ -9,7 +9,7 @@ import io.weir.linux.NativeFunction;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
-/** A BPF program in the kernel, with its own descriptor. */
+/** A loaded BPF program. This object owns a file descriptor for it. */
 public final class BpfProgram implements AutoCloseable {
 
     // struct bpf_test_run_opts
@@ -18,7 +18,7 @@ public final class BpfProgram implements AutoCloseable {
     private static final int DATA_SIZE_IN = 24;
     private static final int RETURN_VALUE = 56;
 
-    /** The kernel refuses to run a TC program without a packet. */
+    /** The size of the dummy packet for test runs, because the kernel refuses to run a TC program without one. */
     private static final int PACKET_BYTES = 64;
 
     private static final NativeFunction RUN = NativeFunction.libbpfInt("bpf_prog_test_run_opts", JAVA_INT, ADDRESS);

@@ -116,7 +116,7 @@ public final class Btf {
         });
     }
 
-    /** The maps of the section .maps, in order. */
+    /** Returns the maps that are declared in the .maps section, in declaration order. */
     public List<MapDeclaration> maps() {
         return types.stream()
                 .filter(type -> type.kind() == BtfType.SECTION && type.name().equals(".maps"))
@@ -161,7 +161,7 @@ public final class Btf {
         return new Struct(struct.name(), struct.size(), fields(struct, 0).toList());
     }
 
-    /** The members of an anonymous union are fields of the struct around it, as in C. */
+    /** Lists a struct's fields. As in C, the members of an anonymous union count as fields of the enclosing struct. */
     private Stream<Field> fields(BtfType struct, int start) {
         return struct.members().stream().flatMap(member -> {
             int offset = start + (int) (member.value() / 8);

@@ -9,8 +9,8 @@ import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Reads the properties of BPF objects (BPF_OBJ_GET_INFO_BY_FD). The buffers have the sizes that libbpf 1.1 knows. A
- * newer kernel fills as much as fits; an older one leaves zeros.
+ * Reads the properties of BPF objects (BPF_OBJ_GET_INFO_BY_FD). The buffers have the struct sizes of libbpf 1.1. A
+ * newer kernel fills in only what fits, and an older kernel leaves the remaining fields zero.
  */
 final class KernelInfo {
 
@@ -59,7 +59,7 @@ final class KernelInfo {
         }
     }
 
-    /** The raw types of a kernel BTF object. */
+    /** Returns the raw data of a BTF object in the kernel. */
     static byte[] btf(int descriptor) {
         try (Arena arena = Arena.ofConfined()) {
             int size = get("reading the size of types", descriptor, 32, arena).get(JAVA_INT, 8);

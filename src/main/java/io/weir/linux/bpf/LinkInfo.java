@@ -1,11 +1,9 @@
 package io.weir.linux.bpf;
 
 /**
- * The properties of a link in the kernel.
+ * The properties of a BPF link in the kernel.
  *
  * @param type {@link #XDP}, {@link #TCX}, or another type that Weir does not use
- * @param id the link's id
- * @param programId the id of the attached program
  * @param interfaceIndex the index of the interface; 0 after the interface was deleted
  * @param attachType for a TCX link, 46 (ingress) or 47 (egress)
  */

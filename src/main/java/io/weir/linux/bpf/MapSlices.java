@@ -37,7 +37,6 @@ public final class MapSlices implements AutoCloseable {
         }
     }
 
-    /** @param entries approximate number of entries in a slice */
     MapSlices(BpfMap map, int entries) {
         this.map = map;
         // The kernel's batch cursor is a bucket number for a hash map, and a key for a trie.
@@ -59,7 +58,7 @@ public final class MapSlices implements AutoCloseable {
     public void next(BiPredicate<MemorySegment, MemorySegment> visitor) {
         int result = read();
         while (result == -Errno.ENOSPC) {
-            // One hash bucket has more entries than the buffer can take, because many keys collide.
+            // A single hash bucket has more entries than the buffer holds, so retry with a larger buffer.
             batch = new Batch(map, batch.entries * 2, arena);
             result = read();
         }

@@ -34,7 +34,7 @@ public final class MappedArray implements AutoCloseable {
                 "mapping " + map + " into memory", map.descriptor(), 0, bytes, Libc.PROT_READ | Libc.PROT_WRITE, arena);
     }
 
-    /** Bytes from the start of a value to the start of the next. */
+    /** Returns the distance in bytes between the starts of consecutive values. */
     public int stride() {
         return stride;
     }
@@ -55,7 +55,7 @@ public final class MappedArray implements AutoCloseable {
         return memory.asSlice(0, (long) count * stride);
     }
 
-    /** Reads the array as a sequence of 2-byte numbers. */
+    /** Reads the 2-byte number at {@code index}, treating the whole map as one array of 2-byte numbers. */
     public short readShort(int index) {
         return (short) SHORT.getAcquire(memory, (long) index * Short.BYTES);
     }

@@ -24,7 +24,7 @@ public record ObjectMap(String name, MemorySegment map) {
         REUSE.check("reusing map " + name, map, existing.descriptor());
     }
 
-    /** The map in the kernel, with its own descriptor. */
+    /** Returns the loaded map with a new descriptor, which the caller must close. */
     public BpfMap loaded() {
         return new BpfMap(Libc.duplicate(DESCRIPTOR.check("taking map " + name, map)));
     }

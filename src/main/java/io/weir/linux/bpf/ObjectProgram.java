@@ -19,7 +19,7 @@ public record ObjectProgram(String name, MemorySegment program) {
         SET_AUTOLOAD.check("choosing program " + name, program, wanted);
     }
 
-    /** The program in the kernel, with its own descriptor. */
+    /** Returns the loaded program with a new descriptor, which the caller must close. */
     public BpfProgram loaded() {
         return new BpfProgram(Libc.duplicate(DESCRIPTOR.check("taking program " + name, program)));
     }

@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.file.Path;
 
-/** Pins in a BPF file system. They keep maps, programs and links alive after their process has ended. */
+/** Pins maps, programs and links in a BPF file system, so that they outlive the process. */
 public final class Pins {
 
     private static final long BPF_FS_MAGIC = 0xcafe4a11L;
@@ -30,10 +30,7 @@ public final class Pins {
         return isBpfFileSystem(OwnFiles.nearestExisting(path.toAbsolutePath().normalize()));
     }
 
-    /**
-     * The canonical form of a path, whether or not it exists. A BPF file system can contain symbolic links, which this
-     * resolves.
-     */
+    /** Returns a path with its symbolic links resolved (bpffs can contain them). The path need not exist. */
     public static Path canonical(Path path) {
         Path absolute = path.toAbsolutePath().normalize();
         Path existing = OwnFiles.nearestExisting(absolute);

@@ -10,9 +10,9 @@ import java.lang.invoke.VarHandle;
 import java.util.function.Consumer;
 
 /**
- * The consumer side of a BPF ring buffer. It is mapped into memory, so reading needs no system call. For one reader
- * thread. Layout: a page with the consumer's position, a page with the producer's position, then the data twice.
- * Because of the second copy, a record that wraps around is contiguous (Documentation/bpf/ringbuf.rst).
+ * The consumer side of a BPF ring buffer, for a single thread. The buffer is mapped into memory, so reading needs no
+ * system call. The mapping has a page with the consumer's position, a page with the producer's position, and then the
+ * data twice, so that a record that wraps around is contiguous (Documentation/bpf/ringbuf.rst).
  */
 public final class RingBuffer implements AutoCloseable {
 

@@ -14,7 +14,7 @@ import java.util.List;
 /** The TC programs of an interface in one direction, in the order they run (TCX, kernel 6.6 or newer). */
 public final class TcChain {
 
-    /** The number of programs to read. Real interfaces have far fewer. */
+    /** The maximum number of attached programs to query. Real interfaces have far fewer. */
     private static final int MAX_PROGRAMS = 16;
 
     private static final NativeFunction QUERY =
@@ -52,7 +52,7 @@ public final class TcChain {
         }
     }
 
-    /** The name of a program, which may have been removed in the meantime. */
+    /** Returns the name of the program with this id, or "gone" if the program has just been unloaded. */
     private static String name(int program) {
         try (BpfProgram opened = BpfProgram.ofId(program)) {
             return opened.info().name();

@@ -50,7 +50,7 @@ public final class Xdp {
     /** The id and mode of an attached XDP program. An offloaded program is reported as native. */
     public record Attached(int programId, Mode mode) {}
 
-    /** The XDP program of an interface, whichever process attached it. */
+    /** Returns the XDP program that is attached to an interface, even if another process attached it. */
     public static Optional<Attached> query(int interfaceIndex) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment options = arena.allocate(OPTIONS_BYTES, 8);

@@ -29,7 +29,7 @@ public record FileAccess(boolean isReadable, Optional<Path> changeable) {
             boolean isReached = folders.stream().allMatch(Entry::othersEnter);
             return new FileAccess(
                     isReached && found.get().othersRead(),
-                    replaceable(folders(file.toAbsolutePath().normalize())) // the path may be a symlink
+                    replaceable(folders(file.toAbsolutePath().normalize())) // check the unresolved path too
                             .or(() -> replaceable(folders))
                             .or(() -> Optional.of(real)
                                     .filter(_ -> isReached && found.get().othersWrite())));
@@ -38,7 +38,7 @@ public record FileAccess(boolean isReadable, Optional<Path> changeable) {
         }
     }
 
-    /** The topmost directory in which others can replace the file or one of its parents. */
+    /** Returns the topmost directory in which other users can replace the file or one of its parent directories. */
     private static Optional<Path> replaceable(List<Entry> folders) {
         return folders.stream()
                 .takeWhile(Entry::othersEnter)

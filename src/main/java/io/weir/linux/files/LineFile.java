@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A text file that Weir writes for its next process, for other commands or for scripts. It is replaced atomically, and
- * it is read only if no untrusted user can have written it (see {@link OwnFiles}). The caller defines the line format.
+ * A text file in which Weir stores state for its next start, for other commands or for scripts. The file is replaced
+ * atomically, and is read only if no untrusted user can have written it (see {@link OwnFiles}).
  */
 public final class LineFile {
 
@@ -24,10 +24,7 @@ public final class LineFile {
     private final int maxBytes;
     private volatile boolean isFailing;
 
-    /**
-     * @param permissions the permissions of a new file, such as {@link OwnFiles#FOR_ALL}
-     * @param maxBytes a larger file counts as unreadable
-     */
+    /** Describes a file that is created with {@code permissions}, and counts as unreadable above {@code maxBytes}. */
     public LineFile(Path path, String permissions, int maxBytes) {
         this.path = path;
         this.permissions = permissions;
@@ -67,10 +64,9 @@ public final class LineFile {
     }
 
     /**
-     * Writes the lines. Of consecutive failures, only the first is logged.
+     * Writes the lines, and returns false on failure. Repeated failures are logged only once.
      *
-     * @param consequence the effect of a failure, for the warning
-     * @return false if the write failed
+     * @param consequence what a failure means for the operator, to include in the warning
      */
     public boolean tryWrite(List<String> lines, String consequence) {
         try {
@@ -85,7 +81,7 @@ public final class LineFile {
         return !isFailing;
     }
 
-    /** Like {@link #tryWrite}, but does nothing if the file already has these lines. A missing file has none. */
+    /** Writes the lines only if they differ from the file's content. A missing file counts as empty. */
     public boolean update(List<String> lines, String consequence) {
         return OwnFiles.text(lines).equals(text()) || tryWrite(lines, consequence);
     }

@@ -89,7 +89,7 @@ public final class OwnFiles {
             openToReaders(directory, DIRECTORY);
             assignToServiceUser(directory);
         } catch (FileAlreadyExistsException faster) {
-            // Another process created it. The next line checks its owner.
+            // Another process created the directory first. SafePath.resolve checks its owner below.
         }
         return SafePath.resolve(directory);
     }
@@ -175,7 +175,7 @@ public final class OwnFiles {
         }
         fill(unfinished, text, allowed);
         Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        if (!file.startsWith(RUN)) { // sync the directory, or the rename may not be on disk
+        if (!file.startsWith(RUN)) { // sync the directory to make the rename durable
             try (FileChannel directory = FileChannel.open(file.resolveSibling("."))) {
                 directory.force(true);
             }
@@ -193,7 +193,7 @@ public final class OwnFiles {
             while (bytes.hasRemaining()) {
                 channel.write(bytes);
             }
-            if (!file.startsWith(RUN)) { // /run does not survive a crash, so it needs no sync
+            if (!file.startsWith(RUN)) { // /run is cleared at boot, so its files need no fsync
                 channel.force(true);
             }
         }
@@ -201,7 +201,7 @@ public final class OwnFiles {
         assignToServiceUser(file);
     }
 
-    /** Atomically creates a file with its content. If another process creates it first, that file stays. */
+    /** Atomically creates a file with its content. If another process creates the file first, its content is kept. */
     public static void create(Path path, String text, String permissions) throws IOException {
         Path file = placeFor(path);
         Path temporary = file.resolveSibling(
@@ -218,7 +218,7 @@ public final class OwnFiles {
         }
     }
 
-    /** Creates and resolves the parent directory. The last component is not followed if it is a symlink. */
+    /** Creates the parent directory and resolves its symlinks. A symlink in the last component is not followed. */
     private static Path name(Path path) throws IOException {
         Path whole = path.toAbsolutePath();
         return directory(whole.resolveSibling(".")).resolve(String.valueOf(whole.getFileName()));
@@ -320,7 +320,7 @@ public final class OwnFiles {
         return SafePath.resolve(whole.resolveSibling(".")).resolve(String.valueOf(whole.getFileName()));
     }
 
-    /** If root creates a file in a directory of the service's user, assigns the file to that user. */
+    /** When running as root, gives a new file to the service's user if that user owns the parent directory. */
     private static void assignToServiceUser(Path made) throws IOException {
         Path directory = made.getParent();
         if (Trust.OF_THIS_PROCESS.self() != 0 || directory == null) {

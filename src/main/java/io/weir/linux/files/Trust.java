@@ -10,8 +10,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The users who may control the paths that Weir reads and writes: root, the user that runs Weir, and the user who
- * invoked sudo, who may keep the configuration and logs in a home directory.
+ * The users who are trusted to control the paths that Weir reads and writes. They are root, the user that runs Weir,
+ * and the user who invoked sudo (whose home directory may hold the configuration and logs).
  */
 record Trust(int self, Set<Integer> users, Set<Integer> groups) {
 

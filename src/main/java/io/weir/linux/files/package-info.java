@@ -1,5 +1,5 @@
 /**
- * Safe access to the files that Weir writes and trusts. Weir usually runs as root, so no other user may redirect it to
- * another file, block its start with a lock, or make it act on forged content. Uses no other package of Weir.
+ * Safe access to Weir's own files. Weir usually runs as root, so other users must not be able to redirect its writes,
+ * block its start with a lock, or feed it forged content. This package depends on no other Weir package.
  */
 package io.weir.linux.files;

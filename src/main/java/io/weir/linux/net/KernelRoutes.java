@@ -12,10 +12,10 @@ public final class KernelRoutes {
 
     private static final int RTM_GETROUTE = 26;
 
-    /** Bytes of struct rtmsg. */
+    /** The size of struct rtmsg. */
     private static final int ROUTE = 12;
 
-    /** Bytes of struct rtnexthop. */
+    /** The size of struct rtnexthop. */
     private static final int NEXT_HOP = 8;
 
     private static final int RTN_UNICAST = 1;
@@ -101,7 +101,7 @@ public final class KernelRoutes {
         return hops;
     }
 
-    /** An IPv4 route can have an IPv6 gateway (RTA_VIA: the family in two bytes, then the address). */
+    /** Returns a route's gateway. The IPv6 gateway of an IPv4 route is in RTA_VIA, after a 2-byte address family. */
     private static byte[] gateway(NetlinkMessage.Attributes attributes) {
         byte[] via = attributes.bytes(RTA_VIA);
         return via.length > 2 ? Arrays.copyOfRange(via, 2, via.length) : attributes.bytes(RTA_GATEWAY);

@@ -20,7 +20,7 @@ public final class Neighbours implements AutoCloseable {
     static final int RTM_DELNEIGH = 29;
     private static final int RTM_GETNEIGH = 30;
 
-    /** Bytes of struct ndmsg. */
+    /** The size of struct ndmsg. */
     private static final int HEADER = 12;
 
     private static final int NDA_DST = 1;
@@ -41,7 +41,7 @@ public final class Neighbours implements AutoCloseable {
     private static final int NUD_NOARP = 0x40;
     private static final int NUD_PERMANENT = 0x80;
 
-    /** The unit in which the kernel reports ages, on all architectures (USER_HZ). */
+    /** USER_HZ, the unit in which the kernel reports the age of an entry. It is 100 on all supported architectures. */
     private static final int TICKS_A_SECOND = 100;
 
     private final NetlinkSocket socket = NetlinkSocket.route();

@@ -13,7 +13,7 @@ public final class NetfilterChains {
     /** The netlink message type that lists chains. Its upper byte is NFNL_SUBSYS_NFTABLES. */
     private static final int NFT_MSG_GETCHAIN = 10 << 8 | 4;
 
-    /** Bytes of struct nfgenmsg. */
+    /** The size of struct nfgenmsg. */
     private static final int HEADER = 4;
 
     private static final int NFTA_CHAIN_HOOK = 4;
@@ -53,7 +53,7 @@ public final class NetfilterChains {
     private static boolean seesForwardedPackets(NetlinkMessage message) {
         NetlinkMessage.Attributes chain = message.attributes(HEADER);
         int family = message.body().get(0);
-        // Netfilter's numbers are in network order.
+        // Unlike other netlink attributes, netfilter's integers are in network byte order.
         int hook = Integer.reverseBytes(chain.nested(NFTA_CHAIN_HOOK).number(NFTA_HOOK_HOOKNUM));
         return chain.has(NFTA_CHAIN_HOOK)
                 && family != NFPROTO_ARP

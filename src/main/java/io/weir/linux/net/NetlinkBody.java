@@ -5,7 +5,7 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** Writes the body of a netlink message: a struct of the message's type, then attributes. */
+/** Builds the body of a netlink message: a fixed struct that depends on the message type, followed by attributes. */
 final class NetlinkBody {
 
     private static final int ROOM = 1024;

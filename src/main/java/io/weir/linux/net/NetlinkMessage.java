@@ -31,10 +31,10 @@ public record NetlinkMessage(int type, ByteBuffer body) {
 
     static final int NLM_F_CREATE = 0x400;
 
-    /** The bits of an attribute's type. The other bits are flags for nesting and byte order. */
+    /** The mask for an attribute's type. The two upper bits are flags for nesting and byte order. */
     private static final int TYPE_MASK = 0x3fff;
 
-    /** The messages in a datagram. */
+    /** Splits a netlink datagram into its messages. */
     static List<NetlinkMessage> all(byte[] datagram) {
         List<NetlinkMessage> messages = new ArrayList<>();
         ByteBuffer buffer = ByteBuffer.wrap(datagram).order(ByteOrder.nativeOrder());
@@ -73,7 +73,7 @@ public record NetlinkMessage(int type, ByteBuffer body) {
         }
     }
 
-    /** @param from offset of the attributes: the size of the message's own struct */
+    /** Parses the attributes, which start at offset {@code from}, after the message's fixed struct. */
     Attributes attributes(int from) {
         return Attributes.of(body, from);
     }
@@ -103,7 +103,7 @@ public record NetlinkMessage(int type, ByteBuffer body) {
             return new Attributes(values);
         }
 
-        /** A value of two or four bytes; 0 if the attribute is absent. */
+        /** Returns a 2-byte or 4-byte attribute; 0 if it is absent. */
         int number(int type) {
             ByteBuffer value = values.get(type);
             if (value == null || value.limit() < 2) {
@@ -112,7 +112,7 @@ public record NetlinkMessage(int type, ByteBuffer body) {
             return value.limit() < 4 ? value.getShort(0) & 0xffff : value.getInt(0);
         }
 
-        /** A value of eight bytes; 0 if the attribute is absent. */
+        /** Returns an 8-byte attribute; 0 if it is absent. */
         long longNumber(int type) {
             ByteBuffer value = values.get(type);
             return value == null || value.limit() < 8 ? 0 : value.getLong(0);
@@ -142,7 +142,7 @@ public record NetlinkMessage(int type, ByteBuffer body) {
             return end == 0 ? Optional.empty() : Optional.of(new String(bytes, 0, end, StandardCharsets.UTF_8));
         }
 
-        /** The attributes that are nested in another one. */
+        /** Returns the attributes that are nested in the attribute of this type. */
         Attributes nested(int type) {
             ByteBuffer value = values.get(type);
             return value == null ? new Attributes(Map.of()) : of(value, 0);

@@ -75,7 +75,9 @@ public final class NetlinkSocket implements AutoCloseable {
         return all;
     }
 
-    /** Like {@link #list}, but streams a list that may be too large to keep in memory. */
+    /**
+     * Sends a dump request, and passes each message to {@code reader}, so that a large reply is never held in memory.
+     */
     void forEach(String what, int type, byte[] body, Consumer<NetlinkMessage> reader) {
         String operation = "asking for " + what;
         List<NetlinkMessage> part = request(what, NetlinkMessage.request(type, NetlinkMessage.NLM_F_DUMP, body));
@@ -95,11 +97,10 @@ public final class NetlinkSocket implements AutoCloseable {
     }
 
     /**
-     * Creates or changes an object.
+     * Sends a request that creates or changes a kernel object, with the given NLM_F_* flags.
      *
-     * @param what the operation for the error message, as in "creating an interface"
-     * @param flags NLM_F_*
-     * @throws KernelException if the kernel refuses
+     * @param what the name of the operation in error messages, such as "creating an interface"
+     * @throws KernelException if the kernel refuses the request
      */
     void change(String what, int type, int flags, NetlinkBody body) {
         request(what, NetlinkMessage.request(type, NetlinkMessage.NLM_F_ACK | flags, body.bytes()))

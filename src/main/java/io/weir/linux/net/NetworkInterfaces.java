@@ -22,7 +22,7 @@ import java.util.OptionalInt;
  */
 public final class NetworkInterfaces {
 
-    /** Hardware type in linux/if_arp.h of interfaces whose packets begin with an Ethernet header. */
+    /** The hardware type of Ethernet interfaces (linux/if_arp.h). */
     public static final int ARPHRD_ETHER = 1;
 
     public static final int ARPHRD_LOOPBACK = 772;
@@ -68,10 +68,7 @@ public final class NetworkInterfaces {
         return indices;
     }
 
-    /**
-     * The driver that ethtool reports ("virtio_net", "veth", "802.1Q VLAN Support"); empty if it reports none, as for
-     * lo.
-     */
+    /** Returns an interface's driver name from ethtool, such as "virtio_net"; empty if there is none, as for lo. */
     public static Optional<String> driver(String name) {
         return ethtool(name, ETHTOOL_GDRVINFO, DRIVER_INFO_BYTES)
                 .map(info -> info.asSlice(4, 32).getString(0));

@@ -10,9 +10,9 @@ import java.util.Set;
  * The properties of a network interface, in the calling thread's network namespace (RTM_GETLINK).
  *
  * @param kind the type of a virtual device, such as "vlan" or "bond"
- * @param mac the MAC address, with its first byte lowest; 0 if there is none
+ * @param mac the MAC address as a little-endian number; 0 if there is none
  * @param mtu the largest IP packet that the interface sends, in bytes
- * @param lower the index of the parent interface, as of a VLAN; 0 if there is none in this namespace
+ * @param lower the index of the parent interface (for example, of a VLAN); 0 if there is none in this namespace
  * @param master the index of its bond or bridge; 0 if there is none
  * @param isUp whether the interface is up and has a carrier
  * @param isStandby whether it is an inactive member of a bond
@@ -33,7 +33,7 @@ public record NetworkLink(
 
     private static final int RTM_GETLINK = 18;
 
-    /** Bytes of struct ifinfomsg. */
+    /** The size of struct ifinfomsg. */
     private static final int LINK = 16;
 
     private static final int IFF_UP = 1;
@@ -106,7 +106,7 @@ public record NetworkLink(
         return lower == other.index || other.master == index;
     }
 
-    /** Selects the interfaces that are stacked on this one, directly or indirectly. The uppermost comes last. */
+    /** Returns the interfaces that are stacked on this one, directly or indirectly, ordered from the bottom up. */
     public Set<NetworkLink> above(Collection<NetworkLink> all) {
         Set<NetworkLink> above = new LinkedHashSet<>();
         addAbove(all, above);

@@ -7,7 +7,7 @@ public final class OwnAddresses {
 
     private static final int RTM_GETADDR = 22;
 
-    /** Bytes of struct ifaddrmsg. */
+    /** The size of struct ifaddrmsg. */
     private static final int ADDRESS = 8;
 
     private static final int IFA_ADDRESS = 1;
@@ -36,7 +36,7 @@ public final class OwnAddresses {
         NetlinkMessage.Attributes attributes = message.attributes(ADDRESS);
         return new Held(
                 message.body().getInt(4),
-                // On a point-to-point link, IFA_ADDRESS is the address of the other end.
+                // Prefer IFA_LOCAL, because on a point-to-point link IFA_ADDRESS is the peer's address.
                 attributes.bytes(attributes.has(IFA_LOCAL) ? IFA_LOCAL : IFA_ADDRESS),
                 message.body().get(1) & 0xff);
     }

@@ -49,7 +49,7 @@ public final class PacketTap implements AutoCloseable {
     /** The socket is opened with protocol 0, so it receives nothing until the filter is attached and it is bound. */
     private final Descriptor socket = Libc.socket("opening a packet socket", AF_PACKET, Libc.SOCK_DGRAM_CLOEXEC, 0);
 
-    /** @param head the packet's first bytes, from its IP header on */
+    /** A captured packet. {@code head} holds its first bytes, starting at the IP header. */
     public record Arrival(int interfaceIndex, ByteBuffer head) {}
 
     private record Instruction(short code, int skippedIfFalse, int operand) {}

@@ -95,7 +95,7 @@ public record RateLimitedVeth(int first, int second) {
 
     private static void bringUp(int index) {
         try {
-            // Otherwise the interface would get a link-local address, and send router solicitations.
+            // Disable IPv6 address generation, so that the interface sends no router solicitations.
             byte[] mode = {NO_ADDRESS};
             NetlinkBody ipv6 =
                     new NetlinkBody().put(Libc.AF_INET6, new NetlinkBody().put(IFLA_INET6_ADDR_GEN_MODE, mode));

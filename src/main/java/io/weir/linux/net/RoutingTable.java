@@ -18,7 +18,7 @@ public final class RoutingTable implements AutoCloseable {
     private static final byte RTN_UNICAST = 1;
     private static final byte RTN_LOCAL = 2;
 
-    /** Bytes of struct rtmsg. The last byte before its flags is the type of the route. */
+    /** The size of struct rtmsg. */
     private static final int ROUTE = 12;
 
     private static final int TYPE = 7;
@@ -26,9 +26,8 @@ public final class RoutingTable implements AutoCloseable {
     private final NetlinkSocket socket = NetlinkSocket.route();
 
     /**
-     * The interface by which a packet to an address leaves.
+     * Returns the outgoing interface for a destination address (4 or 16 bytes in network order).
      *
-     * @param address 4 or 16 bytes, network order
      * @return empty if there is no route, if the route rejects packets, or if the address belongs to this host
      */
     public OptionalInt interfaceTo(byte[] address) {

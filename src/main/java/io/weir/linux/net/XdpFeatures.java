@@ -27,7 +27,7 @@ public record XdpFeatures(long bits) {
     private static final int NETDEV_A_DEV_IFINDEX = 1;
     private static final int NETDEV_A_DEV_XDP_FEATURES = 3;
 
-    /** Bytes of struct genlmsghdr. */
+    /** The size of struct genlmsghdr. */
     private static final int HEADER = 4;
 
     /** Whether the interface accepts redirected frames at present. */

@@ -1,4 +1,4 @@
 /**
- * Network interfaces, addresses, routes, neighbours and nftables chains through netlink, and raw sockets.
+ * Provides netlink access to interfaces, addresses, routes, neighbours and nftables chains. Also provides raw sockets.
  */
 package io.weir.linux.net;
