@@ -17,7 +17,7 @@
 #include "open_flow.h"
 #include "unconfirmed.h"
 
-/* The steps that find a packet's flow, or its listener. */
+/* Runs the steps that find a packet's flow or, if it has none, its listener. */
 static __always_inline enum step find_flow(hook_context *context, struct scratch *scratch, bool egress)
 {
 	/* A packet of a confirmed flow gets that flow's target, regardless of the current configuration. */
@@ -28,7 +28,10 @@ static __always_inline enum step find_flow(hook_context *context, struct scratch
 	if (step == STEP_TRACK_CONFIRMED_REPLY)
 		step = track_confirmed_reply(context, scratch);
 
-	/* Any other packet belongs to a half-open flow or to a shadow, opens a new flow, or is refused. */
+	/*
+	 * A packet without a confirmed flow may belong to a half-open flow or to a replica of a peer's flow. Otherwise
+	 * it opens a new flow or is refused.
+	 */
 	if (step == STEP_FIND_UNCONFIRMED_REPLY)
 		step = find_unconfirmed_reply(context, scratch);
 	if (step == STEP_FIND_UNCONFIRMED_REQUEST && !egress)
@@ -60,7 +63,7 @@ static __always_inline int balance(hook_context *context, struct scratch *scratc
 
 	if (step == STEP_FIND_CONFIRMED)
 		step = find_flow(context, scratch, egress);
-	if (step == STEP_FIND_CONFIRMED) /* another CPU has confirmed the flow meanwhile */
+	if (step == STEP_FIND_CONFIRMED) /* look up again, because another CPU has just confirmed the flow */
 		step = find_flow(context, scratch, egress);
 	if (step == STEP_FIND_CONFIRMED)
 		step = refuse(scratch, REASON_FLOW_PENDING);
@@ -69,8 +72,8 @@ static __always_inline int balance(hook_context *context, struct scratch *scratc
 		step = begin_flow(context, scratch, step);
 
 	/*
-	 * Track the handshake. A flow is confirmed when its handshake completes, and a shadow by the first packet that matches
-	 * it.
+	 * Track the handshake. A flow is confirmed when its handshake completes. A replica of a peer's flow is
+	 * confirmed by the first packet that matches it.
 	 */
 	if (step == STEP_TRACK_UNCONFIRMED_REQUEST && !egress)
 		step = track_unconfirmed_request(context, scratch);

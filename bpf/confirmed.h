@@ -9,7 +9,7 @@
 #include "select/members.h"
 #include "unconfirmed.h"
 
-/* Builds the packet's lookup key for this direction in scratch->entry. Returns the id of its confirmed flow, or NO_FLOW. */
+/* Builds the packet's lookup key in scratch->entry, and returns the id of the packet's confirmed flow, or NO_FLOW. */
 __noinline int confirmed_lookup(struct scratch *scratch, enum direction direction)
 {
 	const struct flow_bucket *bucket;
@@ -28,7 +28,7 @@ __noinline int confirmed_lookup(struct scratch *scratch, enum direction directio
 	return flow_search(entry, direction, CONFIRMED);
 }
 
-/* Fills scratch->rewrite from the confirmed flow that was found for scratch->entry. False if the record has been reused since. */
+/* Fills scratch->rewrite from the flow with this id. Returns false if its record was reused after the lookup. */
 __noinline bool confirmed_read(struct scratch *scratch, __u32 id, enum direction direction)
 {
 	const struct flow_bucket *bucket = bucket_of(id);
@@ -48,7 +48,7 @@ __noinline bool confirmed_read(struct scratch *scratch, __u32 id, enum direction
 	       flow_is_unchanged(flow, word, rewrite_dependency(&scratch->rewrite));
 }
 
-/* The next step for a packet that has no confirmed flow, or whose flow has just been ended. */
+/* Returns the next step for a packet that has no confirmed flow, or whose flow has just been ended. */
 static __always_inline enum step without_confirmed_flow(struct scratch *scratch)
 {
 	scratch->id = NO_FLOW;
@@ -59,7 +59,7 @@ static __always_inline enum step without_confirmed_flow(struct scratch *scratch)
 	return scratch->may_be_request ? STEP_FIND_UNCONFIRMED_REQUEST : refuse(scratch, REASON_NOT_SERVICE);
 }
 
-/* Finds the confirmed flow of a packet, with its rewrite and its next hop. */
+/* Finds a packet's confirmed flow, and fills in the packet's rewrite and next hop. */
 __noinline enum step find_confirmed(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
@@ -91,9 +91,7 @@ __noinline enum step find_confirmed(hook_context *context, struct scratch *scrat
 	return direction == DIRECTION_FORWARD ? STEP_TRACK_CONFIRMED_REQUEST : STEP_TRACK_CONFIRMED_REPLY;
 }
 
-/*
- * Applies an event to the current packet's confirmed flow. Returns the previous state, or FLOW_NONE if nothing changed.
- */
+/* Applies an event to the packet's confirmed flow. Returns the previous state, or FLOW_NONE if nothing changed. */
 static __always_inline enum flow_state confirmed_change(const struct scratch *scratch, enum flow_event event,
 							__u8 added)
 {
@@ -130,7 +128,7 @@ static __always_inline void track_data(const struct scratch *scratch, struct flo
 	flow->seen = jiffies();
 }
 
-/* Applies a FIN or an RST. A target that resets a connection within its first second is counted in early_resets. */
+/* Updates a flow for a FIN or an RST. A target's RST within the flow's first second is counted in early_resets. */
 static __always_inline void track_close(hook_context *context, const struct scratch *scratch, struct flow *flow,
 					enum direction direction, const struct settings *settings)
 {
@@ -139,7 +137,8 @@ static __always_inline void track_close(hook_context *context, const struct scra
 
 	mode_note_fin(context, &scratch->packet, flow, direction);
 	closing = mode_close(context, &scratch->packet, flow, direction);
-	flow->seen = jiffies(); /* set first, or expiry could apply CLOSING's short timeout to the old timestamp */
+	/* Refresh the time before the state changes, or the flow could expire at once as FLOW_CLOSING. */
+	flow->seen = jiffies();
 	if (confirmed_change(scratch, closing.event, closing.flags) != FLOW_ESTABLISHED ||
 	    closing.event != ON_TARGET_RST || elapsed(flow->created, jiffies()) > settings->hz)
 		return;
@@ -149,8 +148,8 @@ static __always_inline void track_close(hook_context *context, const struct scra
 }
 
 /*
- * Whether the client has reset this flow and its next connection must select a target again, so that round robin,
- * connection limits and retries apply to that connection.
+ * Whether the client's next connection must select its target anew instead of reusing this flow, which was reset. That
+ * is necessary for round robin, connection limits and retries to apply to the new connection.
  */
 static __always_inline bool needs_new_selection(const struct flow *flow, const struct service *service)
 {
@@ -177,10 +176,10 @@ static __always_inline bool syn_opens_second_flow(struct packet *packet, const s
 }
 
 /*
- * Handles a SYN that matches a confirmed flow. If the target has closed the flow, the SYN replaces it. Otherwise the
- * SYN may be forged, so it must neither end the flow nor change the flow's target. It is forwarded to that target if
- * the target still accepts connections. If not, it opens a second, half-open flow, which replaces the first only when
- * its handshake is complete; see yield_to_newer_flow().
+ * Handles a SYN that matches a confirmed flow. If the target has closed the flow, the SYN starts a new flow. Otherwise
+ * the SYN may be forged, so it must neither end the flow nor change the flow's target. The SYN is forwarded to that
+ * target if the target still accepts connections. If not, the SYN opens a second, half-open flow, which replaces the
+ * old flow only when its handshake is complete; see yield_to_newer_flow().
  */
 static __always_inline enum step track_syn(struct scratch *scratch, struct flow *flow)
 {
@@ -191,7 +190,7 @@ static __always_inline enum step track_syn(struct scratch *scratch, struct flow 
 		confirmed_change(scratch, ON_END, 0);
 		return without_confirmed_flow(scratch);
 	}
-	if (hook_made_syn()) /* delayed binding resent its SYN while another CPU confirmed the flow */
+	if (hook_made_syn()) /* our SYN proxy retransmitted this SYN just as another CPU confirmed the flow */
 		return STEP_TRANSLATE;
 	service = listener_find(&scratch->packet);
 	if (is_denied(&scratch->packet, service))
@@ -208,8 +207,8 @@ static __always_inline enum step track_syn(struct scratch *scratch, struct flow 
 }
 
 /*
- * Whether a SYN, or a request on a flow with FLOW_REOPENING, belongs to a newer connection from the same port. If the packet completes
- * the newer handshake, the old flow is ended here. If the newer flow is gone, FLOW_REOPENING is cleared.
+ * Whether a client's packet belongs to a newer connection from the same port rather than to the confirmed flow. Ends
+ * the old flow if the packet completes the newer handshake. Clears FLOW_REOPENING if the newer flow is gone.
  */
 __noinline bool yield_to_newer_flow(hook_context *context, struct scratch *scratch)
 {
@@ -233,7 +232,7 @@ __noinline bool yield_to_newer_flow(hook_context *context, struct scratch *scrat
 	return true;
 }
 
-/* Ends a UDP flow whose target is unhealthy, removed, or at the end of its drain. Checks once a second; true if it ended the flow. */
+/* Ends a UDP flow whose target is unhealthy, removed or drained, and returns whether it did. Checks once a second. */
 static __always_inline bool end_udp_if_target_gone(struct scratch *scratch, struct flow *flow,
 						   const struct settings *settings)
 {
@@ -245,9 +244,9 @@ static __always_inline bool end_udp_if_target_gone(struct scratch *scratch, stru
 }
 
 /*
- * Whether a peer has already balanced this direct server return request to the server on this host, so that the local
- * flow must not forward it again. That flow is left over from when this node had the VIP. The peer takes the flow over
- * once it is idle here, and a SYN ends it.
+ * Whether a peer has already balanced this DSR packet to the server on this host. The matching local flow is then left
+ * over from when this node had the VIP, and must not forward the packet again. A SYN ends that flow. Otherwise the peer
+ * takes the flow over once it is idle here.
  */
 static __always_inline bool yields_to_own_server(hook_context *context, struct scratch *scratch)
 {
@@ -270,8 +269,8 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
 	if (!flow || !settings)
 		return STEP_DEFER;
 	packet = &scratch->packet;
-	if (packet->tcp_flags & TCP_RST &&
-	    mode_accepts_proof(context, &scratch->packet)) /* the RST answers a SYN challenge, not this flow */
+	/* This RST only answers a SYN challenge. */
+	if (packet->tcp_flags & TCP_RST && mode_accepts_proof(context, &scratch->packet))
 		return refuse(scratch, REASON_SYN_CHALLENGED);
 	if (yields_to_own_server(context, scratch))
 		return refuse(scratch, REASON_LOCAL_TARGET);
@@ -284,7 +283,7 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
 		return track_syn(scratch, flow);
 	if (mode_confirmed_needs_probe(context, &scratch->packet, flow))
 		return STEP_GUARD_PROBE;
-	if (!(packet->tcp_flags & (TCP_SYN | TCP_RST))) /* a SYN or an RST may be forged, so it wakes no silent flow */
+	if (!(packet->tcp_flags & (TCP_SYN | TCP_RST))) /* a SYN or an RST may be forged, so neither ends FLOW_SILENT */
 		wake_if_silent(scratch, flow);
 	if (packet->tcp_flags & (TCP_FIN | TCP_RST))
 		track_close(context, scratch, flow, DIRECTION_FORWARD, settings);
@@ -312,9 +311,9 @@ static __always_inline bool reply_belongs_to_newer_flow(struct scratch *scratch,
 }
 
 /*
- * Handles a target's SYN-ACK on a confirmed flow. If it answers a client that has bypassed the VIP (flow/direct.h), the
- * flow ends. Otherwise a closing flow is restarted, because the target has accepted a new connection. An established
- * flow is not changed, because the SYN-ACK may be a retransmission.
+ * Handles a target's SYN-ACK on a confirmed flow. If the SYN-ACK answers a SYN that bypassed the VIP (flow/direct.h),
+ * the flow ends. Otherwise a closing flow is restarted, because the target has accepted a new connection. An
+ * established flow is not changed, because the SYN-ACK may be a retransmission.
  */
 static __always_inline enum step track_syn_ack(hook_context *context, struct scratch *scratch, const struct flow *flow)
 {
@@ -324,16 +323,16 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 		confirmed_change(scratch, ON_END, 0);
 		return without_confirmed_flow(scratch);
 	}
-	/* If mode_reopens(), every new SYN opens a flow of its own, so this SYN-ACK cannot restart the old flow. */
+	/* Restart a closing flow, unless its mode gives each new connection a separate flow (mode_reopens()). */
 	if (flow->state == FLOW_CLOSING && !(flow->flags & FLOW_CLOSED_BY_TARGET) && !mode_reopens(flow, NULL))
 		confirmed_change(scratch, ON_RESTART, 0);
 	return STEP_TRANSLATE;
 }
 
 /*
- * Applies the rules of mode/proxy_guard.h to a reply. A SYN-ACK means that the target has forgotten the connection,
- * unless the SYN-ACK is a late duplicate. Because of that doubt it only sets FLOW_RESET, as a client's RST does, and a
- * later packet from the target can clear the flag. An RST from the target is final.
+ * Checks a reply on a flow with a PROXY header; see mode/proxy_guard.h. A SYN-ACK usually means that the target has
+ * forgotten the connection, but it may also be a late duplicate. So a SYN-ACK only sets FLOW_RESET, which a later
+ * packet from the target can clear. An RST from the target is final.
  */
 __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 {
@@ -386,8 +385,8 @@ __noinline enum step track_confirmed_reply(hook_context *context, struct scratch
 		if (state_of(scratch->word) != FLOW_ESTABLISHED && !(flow->flags & FLOW_CLOSED_BY_TARGET) &&
 		    mode_acknowledges_fin(context, packet, flow) && is_from_target(context, packet, flow->target))
 			confirmed_change(scratch, ON_FLAGS, FLOW_CLOSED_BY_TARGET);
-		if (!flow->flags &&
-		    elapsed(flow->seen, jiffies()) >= settings->hz) /* may be the answer to an endpoint probe */
+		/* This may answer a keepalive probe. */
+		if (!flow->flags && elapsed(flow->seen, jiffies()) >= settings->hz)
 			probe_cancel(flow);
 		track_data(scratch, flow, settings);
 	} else if (!(packet->tcp_flags & (TCP_FIN | TCP_RST))) {

@@ -15,15 +15,15 @@
 #include "output/next_hop.h"
 
 /*
- * How long a target's packets are matched to a deleted flow. This covers the answers to all endpoint probes. Later
- * packets may belong to an untracked connection that the client has opened directly to the target.
+ * How long a target's packets still match a deleted flow. The time is long enough for the answers to all keepalive
+ * probes. Later packets may belong to an untracked connection that the client has opened directly to the target.
  */
 #define DELETED_REPLY_SECONDS 20
 
 /*
- * Whether a reply that matches a deleted flow must pass unchanged instead of being reset. That includes most replies at
- * egress, because the egress hook cannot answer packets. Also, if this node only hosts the server, the reply may belong
- * to a new connection from the same port that a peer has forwarded.
+ * Whether a reply that matches a deleted flow must pass unchanged instead of being answered with an RST. This is true
+ * for most replies at egress, for two reasons. The egress hook cannot answer packets. And the reply may come from a
+ * local server, on a new connection that a peer has forwarded from the same client port.
  */
 static __always_inline bool is_unrelated_reply(hook_context *context, struct packet *packet, const struct flow *flow,
 					       const struct settings *settings)
@@ -75,7 +75,7 @@ __noinline bool is_source_port_reused(struct flow *flow)
 	return slot_holder(slot_at(port_search(&key)));
 }
 
-/* The next step for a packet of the deleted flow in scratch->entry: only an RST is forwarded. */
+/* Returns the next step for a packet of the deleted flow in scratch->entry. Only an RST is forwarded. */
 __noinline enum step track_deleted(hook_context *context, struct scratch *scratch)
 {
 	if (!scratch)

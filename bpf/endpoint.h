@@ -16,16 +16,16 @@
 #include "mode/mode.h"
 #include "output/next_hop.h"
 
-/* A global function, so that the lookup key is not on the callers' stack. */
+/* This function is not inlined, so that its lookup key does not use the caller's stack space. */
 __noinline bool is_from_own_address(struct packet *packet)
 {
 	return packet && is_own_address(packet->family, packet->key.source);
 }
 
 /*
- * Whether a reply at egress comes from a server on this host and is addressed to a full-NAT source address.
- * scratch->rewrite must be filled in. Such a reply is not translated at egress but on arrival: by the peer that has the
- * source address, or at the loopback interface.
+ * Whether a packet at egress is a local server's reply on a full-NAT flow. Such a reply is not translated at egress. It
+ * is translated when it arrives at the node that has the flow's source address: either at a peer, or at this host's
+ * loopback interface. scratch->rewrite must be filled in.
  */
 static __always_inline bool is_own_full_nat_reply(struct scratch *scratch)
 {
@@ -49,7 +49,9 @@ __noinline bool leaves_by_gateway(hook_context *context, struct packet *packet)
 	       !same_address(fib.ipv6_dst, packet->key.destination);
 }
 
-/* Whether a flow's listener uses full NAT, so that its servers need no route through the node with the VIP. */
+/*
+ * Whether a flow's listener uses full NAT. If so, the flow's server need not use the node with the VIP as its gateway.
+ */
 __noinline bool has_full_nat_listener(struct flow_entry *entry)
 {
 	const struct service *service = entry ? listener_at(entry->addresses.vip, entry->flow.vip_port,
@@ -60,10 +62,10 @@ __noinline bool has_full_nat_listener(struct flow_entry *entry)
 }
 
 /*
- * Whether a reply must leave this host untranslated, because the node with the VIP will translate it. The reply's flow
- * and rewrite must be in the scratch memory. This applies to a shadow of a NAT listener, whose servers use the node
- * with the VIP as their gateway. It does not apply to a plain NAT flow of a full-NAT listener: that flow began while
- * this host had the VIP, and its replies pass through no other node.
+ * Whether a local server's reply must leave this host untranslated, because the peer that has the VIP will translate
+ * it. That is the case for a replicated flow of a NAT listener, whose servers use that peer as their gateway. It is not
+ * the case for a plain NAT flow of a full-NAT listener, whose replies pass through no other node. The reply's flow and
+ * rewrite must be in the scratch memory.
  */
 static __always_inline bool is_translated_elsewhere(hook_context *context, struct scratch *scratch)
 {
@@ -76,10 +78,10 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
 }
 
 /*
- * Whether a direct server return request is for this host's own server, and must not be balanced. That is so in two
- * cases. First, the frame comes from the MAC of another server of the VIP: that host has the VIP itself, so it sends
- * such packets out only when it has balanced them. Second, a local client uses the VIP as its source address, so a
- * reply from any other server could not reach that client.
+ * Whether a client's DSR packet must go to the server on this host instead of being balanced. There are two cases. In
+ * the first, the frame's source MAC belongs to another server of the VIP. That server has the VIP as a local address,
+ * so it would not send the packet out unless it had already balanced it. In the second, a local client uses the VIP as
+ * its source address, so a reply from any other server could not reach the client.
  */
 __noinline bool is_for_own_server(hook_context *context, struct packet *packet)
 {
@@ -96,7 +98,7 @@ __noinline bool is_for_own_server(hook_context *context, struct packet *packet)
 	return bpf_map_lookup_elem(&server_macs, &key);
 }
 
-/* is_for_own_server() for a packet without a flow. service is its listener, or NULL. */
+/* Whether a DSR packet without a flow must go to the server on this host. service is the packet's listener, or NULL. */
 static __always_inline bool bypasses_listener(hook_context *context, struct packet *packet,
 					      const struct service *service)
 {

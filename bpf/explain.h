@@ -20,7 +20,7 @@ static __always_inline struct question *question_find(void)
 	return bpf_map_lookup_elem(&questions, &zero);
 }
 
-/* Builds the parsed form of the connection's first packet. */
+/* Builds a struct packet that stands for the first packet of the connection to be explained. */
 static __always_inline void packet_from_question(struct packet *packet, const struct question *question)
 {
 	*packet = (struct packet){
@@ -79,7 +79,7 @@ static __always_inline enum choice_by choice_of(struct scratch *scratch)
 	return scratch->service.flags & SERVICE_LEAST ? BY_LOAD : scratch->choice.has_turn ? BY_TURN : BY_HASH;
 }
 
-/* The part of open_flow() that has no side effects. */
+/* Selects the target as open_flow() would, but without side effects. */
 __noinline enum reason explain_target(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
@@ -112,7 +112,9 @@ __noinline enum reason explain_limits(struct scratch *scratch)
 	return REASON_NONE;
 }
 
-/* Looks up the next hop to the target of scratch->entry, and returns the obstacle (output/obstacle.h), if any. */
+/*
+ * Looks up the next hop to the target. Returns the reason why a packet could not be redirected there, or REASON_NONE.
+ */
 __noinline enum reason explain_hop(hook_context *context, struct scratch *scratch)
 {
 	struct question *question = question_find();
@@ -137,8 +139,8 @@ __noinline bool assign_unless_in_conflict(struct scratch *scratch, __u32 index)
 }
 
 /*
- * Predicts which target reselect_target() would choose on the client's second packet, if the first choice already has a
- * connection from the same client port through another listener.
+ * Predicts the target that reselect_target() would choose instead of the selected one. Another target is needed if the
+ * selected target already has a connection from the same client port through another listener.
  */
 __noinline enum reason explain_conflict(struct scratch *scratch)
 {
@@ -173,7 +175,7 @@ static __always_inline enum reason explain_new(hook_context *context, struct scr
 }
 
 /*
- * Whether the record in scratch->entry is of a connection that has ended, or for UDP would end with the next datagram.
+ * Whether the flow in scratch->entry has ended. A UDP flow also counts as ended if its target may no longer serve it.
  */
 __noinline bool explain_is_over(struct scratch *scratch)
 {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Fast path for TCP handshakes, at XDP. It handles the SYN, the SYN-ACK and the ACK if the client's address and port
- * have no other record, and neither a rate limit nor :hash-seed is set. The result is the same as that of balance(),
- * but without the function calls and with only one lock per packet. A function that returns SLOW_PATH has changed
- * nothing that balance() could notice.
+ * The XDP fast path for TCP handshakes. It handles the SYN, the SYN-ACK and the ACK, provided that the client's address
+ * and port have no other record and that neither a rate limit nor :hash-seed is set. It gives the same result as the
+ * general path, balance(), but makes no function calls and takes only one lock per packet. A function that returns
+ * SLOW_PATH has had no side effects, so balance() can process the packet from the start.
  */
 #ifndef WEIR_FAST_HANDSHAKE_H
 #define WEIR_FAST_HANDSHAKE_H
@@ -29,7 +29,9 @@ static __always_inline bool parse_handshake(hook_context *context, struct packet
 	return direction == DIRECTION_REPLY || !from_target_port(&packet->key);
 }
 
-/* Builds the packet's key in the entry, and prefetches and returns its home bucket. */
+/*
+ * Builds the packet's lookup key in the entry. Prefetches the bucket that the key hashes to, and returns that bucket.
+ */
 static __always_inline struct flow_bucket *prefetch_home_bucket(struct flow_entry *entry, const struct packet *packet,
 								enum direction direction,
 								const struct settings *settings)
@@ -110,7 +112,10 @@ __noinline int forward_syn(hook_context *context, struct flow_entry *entry, stru
 	return send_request(context, &packet, entry, counters);
 }
 
-/* A record that was copied without the lock. The copy is valid while its first word and the bucket's count of inserts are unchanged. */
+/*
+ * Describes a lock-free read of a flow record. The copy is valid as long as "word" (the record's first 8 bytes) and
+ * "inserts" (the bucket's insert count) are unchanged in the table.
+ */
 struct unlocked_read {
 	struct flow_bucket *bucket;
 	__u64 word;
@@ -211,16 +216,16 @@ __noinline int forward_ack(hook_context *context, struct flow_entry *entry)
 	    is_target_full(entry->flow.target, settings))
 		return SLOW_PATH;
 	counters = reachable_target(&packet, entry->flow.target, settings);
-	handshake_us = entry->flow.handshake; /* entry_confirm() overwrites it */
+	handshake_us = entry->flow.handshake; /* read before entry_confirm() overwrites the field */
 	entry_confirm(entry, flow_next(read.word, ON_CONFIRM, 0));
 	if (!counters || !write_if_unchanged(&read, entry))
 		return SLOW_PATH;
-	count_half_open(entry->flow.target, -1); /* as record_store() does in the slow path */
+	count_half_open(entry->flow.target, -1); /* in the slow path, record_store() updates this count */
 	counters->handshakes++;
 	account_confirmed(entry, false, handshake_us, settings);
 	if (settings->flags & SETTINGS_TOTALS) {
-		totals_flush(entry->id, DIRECTION_FORWARD,
-			     0); /* reserves memory for the totals; see confirm_by_packet() */
+		/* Allocate the flow's element in the map "totals" now, as confirm_by_packet() does. */
+		totals_flush(entry->id, DIRECTION_FORWARD, 0);
 		totals_count(entry->id, &read.bucket->flows[way_of(entry->id)], DIRECTION_FORWARD, packet.bytes);
 	}
 	return send_request(context, &packet, entry, counters);

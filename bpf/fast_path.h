@@ -12,16 +12,19 @@
 #include "hook/xdp.h"
 #include "output/next_hop.h"
 
-/* Returned instead of a verdict, with the packet unchanged. It selects the function that handles the packet next. */
+/*
+ * The fast path returns one of these values instead of a verdict if it has left the packet unchanged. The value selects
+ * the function that handles the packet next.
+ */
 enum fast_result {
-	SLOW_PATH = -1, /* balance() */
-	FAST_SYN = -2, /* forward_syn() */
-	FAST_SYN_ACK = -3, /* forward_syn_ack() */
-	FAST_ACK = -4, /* forward_ack() */
-	FAST_TRACE = -5, /* trace_begin() */
+	SLOW_PATH = -1, /* continue with balance() */
+	FAST_SYN = -2, /* continue with forward_syn() */
+	FAST_SYN_ACK = -3, /* continue with forward_syn_ack() */
+	FAST_ACK = -4, /* continue with forward_ack() */
+	FAST_TRACE = -5, /* continue with trace_begin() */
 };
 
-/* The record of an established flow without flags, found by a packet's key. */
+/* The result of a fast-path lookup: the record of an established flow that has no flags set. */
 struct established {
 	struct flow *flow;
 	__u64 word;
@@ -46,7 +49,8 @@ static __always_inline bool find_established(struct established *found, const st
 	found->flow = flow_find_established(&entry.home, &key, direction, packet->family, &found->id);
 	if (!found->flow || packet->family == FAMILY_V4)
 		return found->flow;
-	addresses = (const void *)(found->flow + 1); /* the flow has only the XOR of each address's words */
+	/* The record holds only a 32-bit XOR of each IPv6 address, so compare the full addresses too. */
+	addresses = (const void *)(found->flow + 1);
 	return same_address(addresses->client, entry.addresses.client) &&
 	       (forward ? same_address(addresses->vip, entry.addresses.vip) :
 			  same_address(addresses->target, entry.addresses.target));
@@ -77,8 +81,8 @@ static __always_inline bool find_established_by_port(struct established *found, 
 }
 
 /*
- * Whether the checksum covers only the pseudo header, because the sender left the rest to the NIC (CHECKSUM_PARTIAL).
- * One in 65,536 complete checksums has that value by chance, and its packet is needlessly left to TC.
+ * Whether the checksum covers only the pseudo header, because the sender has offloaded it (CHECKSUM_PARTIAL). One
+ * complete checksum in 65,536 gives a false positive, which merely sends that packet to the slower TC path.
  */
 static __always_inline bool has_partial_checksum(hook_context *context, const struct packet *packet)
 {

@@ -13,7 +13,10 @@
 #include "output/reject.h"
 #include "packet/icmp.h"
 
-/* Fills scratch->rewrite from the flow that has the quote's key in this direction. */
+/*
+ * Finds the flow of the packet that an ICMP error quotes, and fills in scratch->rewrite. Returns false if there is
+ * none.
+ */
 static __always_inline bool quote_find_flow(struct scratch *scratch, enum direction direction)
 {
 	struct flow_entry *entry = &scratch->entry;
@@ -49,9 +52,9 @@ static __always_inline bool quotes_tunnel(hook_context *context, const struct qu
 }
 
 /*
- * Makes the kernel learn the path MTU of a tunnel. The kernel ignores "too big" errors for a protocol that has no
- * socket or device, but accepts them for echo replies. So the quoted packet is rewritten to look like an echo reply.
- * obstacle_without_stack() then reports the MTU to clients.
+ * Makes the kernel learn a tunnel's path MTU from an ICMP "too big" error. The kernel ignores such errors for a
+ * protocol that has no socket or device, but accepts them for echo replies. So the quoted packet is rewritten to look
+ * like an echo reply. Later route lookups return the new MTU, which is then reported to clients.
  */
 __noinline int learn_tunnel_mtu(hook_context *context, struct packet *packet, struct quote *quote)
 {
@@ -78,8 +81,8 @@ __noinline int learn_tunnel_mtu(hook_context *context, struct packet *packet, st
 }
 
 /*
- * Fills scratch->rewrite for an error about a connection that has no record here, for example because another node
- * forwards it. All nodes use the same hash, so it selects the same target.
+ * Fills scratch->rewrite for an ICMP error about a connection that has no record here, for example because another node
+ * forwards it. All nodes use the same hash, so hashing the quoted packet finds the connection's target.
  */
 __noinline bool quote_select_target(hook_context *context, struct scratch *scratch)
 {
@@ -102,7 +105,7 @@ __noinline bool quote_select_target(hook_context *context, struct scratch *scrat
 	return is_found;
 }
 
-/* Whether the error says that the target of a flow's first packet cannot be reached. */
+/* Whether the ICMP error is a "destination unreachable" for the first packet of a flow. */
 static __always_inline bool refuses_opening(hook_context *context, const struct scratch *scratch)
 {
 	const struct icmp_header *icmp = packet_at(context, scratch->packet.transport, sizeof(*icmp));
@@ -146,7 +149,7 @@ static __always_inline bool reports_harmful_mtu(hook_context *context, const str
 				    bpf_ntohl(icmp->rest) & (family == FAMILY_V4 ? 0xffff : ~0u));
 }
 
-/* Handles an error whose flow was found. */
+/* Returns the next step for an ICMP error whose flow has been found. */
 static __always_inline enum step icmp_apply(hook_context *context, struct scratch *scratch)
 {
 	if (reports_harmful_mtu(context, scratch))
@@ -186,7 +189,7 @@ __noinline enum step icmp_find_flow(hook_context *context, struct scratch *scrat
 	return refuse(scratch, REASON_ICMP_UNMATCHED);
 }
 
-/* Rewrites the quote, the outer header and the ICMP checksum. */
+/* Rewrites an ICMP error: the quoted packet, the outer IP header and the ICMP checksum. */
 static __always_inline bool icmp_rewrite(hook_context *context, struct scratch *scratch, bool routed)
 {
 	const struct packet *packet = &scratch->packet;
@@ -202,7 +205,7 @@ static __always_inline bool icmp_rewrite(hook_context *context, struct scratch *
 				 packet->family == FAMILY_V6 ? rewrite_address_delta(rewrite) : 0);
 }
 
-/* Does for an ICMP error what hook_translate() does for other packets. */
+/* Translates an ICMP error. Returns STEP_SEND if the error can be sent. */
 __noinline enum step icmp_translate(hook_context *context, struct scratch *scratch)
 {
 	struct packet *packet;

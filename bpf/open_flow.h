@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The steps of balance() that open a half-open flow for the listener in scratch->service. The flow gets the target that the Maglev
- * table names, or another one if that cannot serve this client's port.
+ * The steps of balance() that open a half-open flow for the listener in scratch->service. The flow gets the target from
+ * the Maglev table, or another target if the first one cannot serve this client address and port.
  */
 #ifndef WEIR_OPEN_FLOW_H
 #define WEIR_OPEN_FLOW_H
@@ -9,9 +9,12 @@
 #include "select/pool.h"
 #include "unconfirmed.h"
 
-#define OTHER_SLOTS \
-	128 /* Maglev slots to try; finds a target with 10 % of the table, and one with 1 % in 7 of 10 cases */
-#define OTHER_MEMBERS 16 /* group members to try; more than one host has as targets in a group */
+/*
+ * The Maglev slots searched for another target. They nearly always include a target that has 10 % of the table, and in
+ * 7 of 10 cases a target that has 1 %.
+ */
+#define OTHER_SLOTS 128
+#define OTHER_MEMBERS 16 /* group members tried after the slots; more than any one host has in a group */
 
 #define NO_TARGET -1
 
@@ -32,7 +35,7 @@ __noinline int nth_other_target(struct choice *choice, __u32 n)
 				  nth_member(choice->slice.offset, choice->slice.size, n);
 }
 
-/* A global function, so that the verifier checks it once and not for each iteration of the loop below. */
+/* This function is global, so that the verifier checks it once and not for each iteration of the caller's loop. */
 __noinline bool target_can_answer(struct scratch *scratch, __u32 index)
 {
 	const struct target *target = target_at(index);
@@ -60,7 +63,7 @@ __noinline int select_other_than_client(struct scratch *scratch)
 	return NO_TARGET;
 }
 
-/* Assigns the flow in scratch->entry to its target, or returns the reason why it has none. */
+/* Selects a target for the flow in scratch->entry. Returns REASON_NONE, or the reason why there is no target. */
 static __always_inline enum reason assign_target(struct scratch *scratch, const struct settings *settings)
 {
 	const struct target *target;
@@ -105,7 +108,7 @@ static __always_inline void entry_begin(hook_context *context, const struct pack
 	mode_begin(context, packet, entry);
 }
 
-/* entry_begin() for the packet and the listener in the scratch memory. Returns the reason if the flow cannot begin. */
+/* Initializes scratch->entry as a new flow of scratch->service. Returns REASON_NONE, or the reason for a failure. */
 static __always_inline enum reason flow_begin(hook_context *context, struct scratch *scratch,
 					      const struct settings *settings)
 {
@@ -123,9 +126,8 @@ static __always_inline void note_repeated_syn(struct flow_entry *entry)
 }
 
 /*
- * Whether the new flow in scratch->entry (see mode_is_single_use()) already exists as a half-open flow, because this
- * packet is a retransmission. If so, the existing flow is copied to the entry. A half-open flow of an earlier
- * connection is removed.
+ * Whether this packet is a retransmission, so that its flow already exists as a half-open flow. If so, that flow is
+ * copied to scratch->entry. A half-open flow that is left over from an earlier connection is removed.
  */
 __noinline bool find_repeated_open(struct scratch *scratch)
 {
@@ -162,9 +164,8 @@ static __always_inline enum insert_result half_open_insert(struct flow_entry *en
 }
 
 /*
- * Assigns the entry to a target, and returns whether that target's replies could not reach this flow. That happens if
- * the target cannot answer the client, or already has a connection from the client's address and port through another
- * VIP.
+ * Assigns the entry to a target, and returns true if that target is unusable: either it cannot answer the client, or it
+ * already has a connection from the client's address and port through another VIP.
  */
 static __always_inline bool assignment_conflicts(struct scratch *scratch, __u32 index)
 {
@@ -182,10 +183,7 @@ static __always_inline bool assignment_conflicts(struct scratch *scratch, __u32 
 	return other && !(other->vip == entry->flow.vip && other->vip_port == entry->flow.vip_port);
 }
 
-/*
- * Whether the flow may be given another target. Only a SYN or a datagram can be sent elsewhere, not a packet of an open
- * TCP connection.
- */
+/* Whether the flow can move to another target. That is possible for a SYN or a datagram, but not in mid-connection. */
 static __always_inline bool may_move(const struct packet *packet, const struct flow *flow)
 {
 	return !(packet->flags & PACKET_LATER_FRAGMENT) && !is_in(PICKED_UP, flow->state) &&
@@ -193,10 +191,10 @@ static __always_inline bool may_move(const struct packet *packet, const struct f
 }
 
 /*
- * Handles a retransmitted SYN or a further datagram of a half-open flow. chosen is the target that a new flow would
- * get. The flow keeps its current target unless that target accepts no more connections, or already has a connection
- * from the client's port, either through another VIP or directly. A direct connection may have ended by now, so the
- * same target is tried again if there is no other.
+ * Handles a retransmitted SYN or a further datagram of a half-open flow. "chosen" is the target that a new flow would
+ * get. The flow moves if its target accepts no more connections, or already has a connection from the client's port,
+ * through another VIP or bypassing the VIP. A bypassing connection may have ended by now, so in that case the flow
+ * keeps its target if there is no other.
  */
 __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 {
@@ -221,9 +219,7 @@ __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 	return scratch->reason ? STEP_REFUSE : STEP_TRACK_UNCONFIRMED_REQUEST;
 }
 
-/*
- * Applies the limits to a new connection. A connection that was adopted mid-stream or is already half open is exempt.
- */
+/* Applies the rate limits to a new connection. Connections adopted mid-stream and retransmitted SYNs are exempt. */
 static __always_inline enum reason check_limits(struct flow_entry *entry, const struct settings *settings)
 {
 	if (!(settings->flags & (SETTINGS_LIMIT_SOURCES | SETTINGS_LIMIT_TARGETS)) ||
@@ -245,9 +241,9 @@ static __always_inline enum step refuse_opening(struct scratch *scratch, enum re
 }
 
 /*
- * Opens the flow whose key is in scratch->entry. A confirmed flow to another VIP could have the same reply key and
- * would then receive this flow's replies. That conflict is checked only when the first packet is retransmitted or the
- * flow is confirmed, which saves one lookup per SYN during a flood.
+ * Opens the flow whose key is in scratch->entry. A confirmed flow from the same client port through another VIP may use
+ * the same target, and would then get this flow's replies. To save a lookup per SYN during a flood, that conflict is
+ * checked only when the first packet is retransmitted or the flow is confirmed.
  */
 __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 {
@@ -292,8 +288,8 @@ __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 }
 
 /*
- * Assigns the entry to a target, and returns whether the target can serve it. skipped holds two 16-bit target indices
- * to skip.
+ * Assigns the entry to the target with this index, and returns whether that target is usable. "skipped" packs the
+ * 16-bit indices of two targets that must not be used.
  */
 __noinline bool try_other_target(struct scratch *scratch, __u32 index, __u32 skipped, __u32 retries)
 {
@@ -303,8 +299,8 @@ __noinline bool try_other_target(struct scratch *scratch, __u32 index, __u32 ski
 }
 
 /*
- * Assigns scratch->entry to another target: the first one, searching from the flow's Maglev slot, that has not been
- * tried and has no other flow from the client's port. Returns false if there is none.
+ * Assigns scratch->entry to another target, or returns false if there is none. It searches on from the flow's Maglev
+ * slot, and skips targets that were already tried or that have another flow from the client's port.
  */
 static __always_inline bool assign_other_target(struct scratch *scratch)
 {
@@ -347,8 +343,8 @@ static __always_inline void count_retry(__u32 target, bool was_silent)
 }
 
 /*
- * Reopens the flow with another target. If there is none, the packet is refused if scratch->reason is set; otherwise
- * the flow keeps its target.
+ * Reopens the flow with another target. If no other target is usable, the flow keeps its target, unless scratch->reason
+ * is set. In that case the packet is refused.
  */
 __noinline enum step reselect_target(hook_context *context, struct scratch *scratch)
 {
@@ -407,10 +403,7 @@ __noinline enum step take_port(hook_context *context, struct scratch *scratch)
 								  refuse(scratch, REASON_NO_ROOM);
 }
 
-/*
- * Reports a SYN or datagram that was refused a new flow. The report includes the sequence number, so that
- * retransmissions can be recognized.
- */
+/* Reports a refused SYN or first datagram. A SYN's sequence number serves to recognize its retransmissions. */
 __noinline int report_refused_opening(hook_context *context, struct scratch *scratch)
 {
 	const struct tcphdr *tcp;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Copies packets for "weir trace", before and after the data path has handled them. While tracing is off, it costs one
- * comparison per packet. The node keeps extending settings.trace_until while a client reads, so a trace also ends when
- * the node dies.
+ * comparison per packet. The daemon keeps extending settings.trace_until while someone reads the trace, so tracing
+ * stops by itself if the daemon dies.
  */
 #ifndef WEIR_TRACE_H
 #define WEIR_TRACE_H
@@ -66,7 +66,10 @@ __noinline bool trace_find_flow(struct scratch *scratch, enum direction directio
 	return true;
 }
 
-/* Fills in the trace's client and listener for a request that has no flow. Returns false if there is no listener. */
+/*
+ * Fills in the trace's client and listener for a client's packet that has no flow. Returns false if there is no
+ * listener.
+ */
 __noinline bool trace_find_listener(struct scratch *scratch)
 {
 	const struct service *service = scratch ? listener_find(&scratch->packet) : NULL;
@@ -95,8 +98,8 @@ static __always_inline bool trace_identify(struct scratch *scratch, bool egress)
 }
 
 /*
- * Whether the connection matches the filter. Before the packet is handled, a connection without a target matches any
- * target.
+ * Whether the traced connection matches the trace filter. Until the packet has been handled, a connection that has no
+ * target yet matches a filter for any target.
  */
 __noinline bool trace_matches(bool is_handled)
 {
@@ -119,8 +122,8 @@ __noinline bool trace_matches(bool is_handled)
 }
 
 /*
- * Whether a reason's counter has changed since the last call. The trace finds a packet's reason by comparing counters,
- * so that untraced packets need no extra code to record it.
+ * Whether a reason's counter has changed since the last call; if so, stores that reason in the trace. Comparing
+ * counters reveals the traced packet's reason without any extra code for untraced packets.
  */
 __noinline bool trace_sample_reason(__u32 reason)
 {
@@ -134,7 +137,7 @@ __noinline bool trace_sample_reason(__u32 reason)
 	if (*before == (__u32)*counter)
 		return false;
 	*before = *counter;
-	if (!is_drop(tracing->trace.reason)) /* Of several reasons, keep the one that dropped the packet. */
+	if (!is_drop(tracing->trace.reason)) /* a reason for a drop takes precedence over other reasons */
 		tracing->trace.reason = reason;
 	return true;
 }
@@ -147,7 +150,10 @@ __noinline int trace_sample_reasons(void)
 	return 0;
 }
 
-/* Gives an ICMP error the key of the connection that it quotes. Always false at XDP, which leaves ICMP errors to TC. */
+/*
+ * Replaces an ICMP error's key with that of the quoted connection, and returns whether it did. Always returns false at
+ * XDP, which leaves ICMP errors to TC.
+ */
 __noinline bool trace_unquote(hook_context *context, struct scratch *scratch)
 {
 #ifdef HOOK_XDP
@@ -176,8 +182,8 @@ static __always_inline bool trace_is_active(void)
 }
 
 /*
- * Copies the incoming packet if it may match the filter. Overwrites the scratch memory, which the pipeline then fills
- * again.
+ * Starts a packet's trace by copying the packet, if it may match the trace filter. This overwrites the scratch memory,
+ * so call it before the pipeline runs.
  */
 __noinline bool trace_begin(hook_context *context, struct scratch *scratch, enum trace_hook hook)
 {
@@ -195,8 +201,8 @@ __noinline bool trace_begin(hook_context *context, struct scratch *scratch, enum
 	    !trace_identify(scratch, hook == TRACE_EGRESS) || !trace_matches(false))
 		return false;
 	tracing->trace.length_in = 0;
-	if (!budget_has_room(BUDGET_TRACE, TRACES_A_SECOND,
-			     settings)) /* Over the rate limit: count the packet, but do not copy it. */
+	/* If the rate limit is reached, only count the packet, and do not copy it. */
+	if (!budget_has_room(BUDGET_TRACE, TRACES_A_SECOND, settings))
 		return tracing->is_active = true;
 	trace_sample_reasons();
 	tracing->trace.reason = REASON_NONE;
@@ -206,7 +212,7 @@ __noinline bool trace_begin(hook_context *context, struct scratch *scratch, enum
 	return tracing->is_active = true;
 }
 
-/* Sends the packet that trace_begin() has copied to the node, with its verdict and its final form. */
+/* Completes a packet's trace with the verdict and the rewritten packet, and sends the trace to user space. */
 __noinline int trace_end(hook_context *context, struct scratch *scratch, enum trace_verdict verdict)
 {
 	const struct settings *settings = settings_find();
@@ -217,7 +223,8 @@ __noinline int trace_end(hook_context *context, struct scratch *scratch, enum tr
 		return 0;
 	tracing->is_active = false;
 	trace = &tracing->trace;
-	if (trace->direction == DIRECTION_FORWARD) { /* the packet may have opened its flow, or moved it */
+	/* Look the flow up again, because the packet may have opened it or changed its target. */
+	if (trace->direction == DIRECTION_FORWARD) {
 		entry_set_client(&scratch->entry, trace->ends.family, trace->ends.protocol, trace->ends.client,
 				 trace->ends.client_port);
 		entry_set_vip(&scratch->entry, trace->ends.vip, trace->ends.vip_port);

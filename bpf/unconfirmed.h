@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The steps of balance() for packets of half-open flows and of shadows: find the flow, track its handshake, and confirm
- * it. The flow is in scratch->entry.
+ * The steps of balance() for packets of half-open flows and of shadows, which are the replicas of peers' flows. The
+ * steps find the flow, track its handshake, and confirm it. The flow is in scratch->entry.
  *
- * A shadow becomes a local flow when its first packet arrives at this node, so failover need not wait until the peer
- * is declared dead. A SYN never matches a shadow, and neither do the later packets of a connection that such a SYN has
+ * A shadow becomes a local flow when its first packet arrives at this node, so failover need not wait until the peer is
+ * declared dead. A SYN never matches a shadow, and neither do the later packets of a connection that such a SYN has
  * opened here. So a forged SYN has no effect on a peer's flow.
  */
 #ifndef WEIR_UNCONFIRMED_H
@@ -21,7 +21,7 @@
 #include "select/limit.h"
 #include "select/members.h"
 
-/* Builds the packet's lookup key for this direction in scratch->entry, unless an earlier step has left it there. */
+/* Builds the packet's lookup key for this direction in scratch->entry, unless an earlier step has already built it. */
 static __always_inline struct flow_entry *packet_key(struct scratch *scratch, enum direction direction)
 {
 	struct flow_entry *entry = &scratch->entry;
@@ -32,8 +32,8 @@ static __always_inline struct flow_entry *packet_key(struct scratch *scratch, en
 }
 
 /*
- * Whether a target's packet does not answer the flow's SYN, but belongs to a connection that the client has opened
- * directly to the target. If so, the flow is marked so that the next SYN goes to another target.
+ * Whether a target's packet belongs to a connection that the client has opened directly to the target, and so is not an
+ * answer to the flow's SYN. If so, the flow is marked so that a retransmitted SYN goes to another target.
  */
 static __always_inline bool collides_with_direct(hook_context *context, struct packet *packet, struct flow_entry *entry)
 {
@@ -48,8 +48,8 @@ static __always_inline bool collides_with_direct(hook_context *context, struct p
 }
 
 /*
- * Whether another CPU has confirmed the entry's flow after this packet's lookup of confirmed flows, but before its
- * lookup of half-open flows. Both lookups have then missed the flow.
+ * Whether another CPU has just confirmed the entry's flow. If that happened between this packet's lookup of confirmed
+ * flows and its lookup of half-open flows, both lookups have missed the flow.
  */
 static __always_inline bool was_just_confirmed(struct flow_entry *entry)
 {
@@ -95,8 +95,8 @@ __noinline enum step find_unconfirmed_reply(hook_context *context, struct scratc
 }
 
 /*
- * Whether a request belongs to this half-open flow rather than to an earlier flow with the same key. A flow that was
- * adopted mid-stream never wins, because its target is only a guess based on the hash.
+ * Whether a client's packet belongs to this half-open flow rather than to an earlier flow with the same key. Always
+ * false if the half-open flow was adopted mid-stream, because its target is then only a guess based on the hash.
  */
 static __always_inline bool belongs_to_half_open_flow(hook_context *context, const struct packet *packet,
 						      const struct flow *flow)
@@ -108,7 +108,7 @@ static __always_inline bool belongs_to_half_open_flow(hook_context *context, con
 	return !is_in(PICKED_UP, flow->state);
 }
 
-/* Finds the shadow of a request. STEP_OPEN_FLOW if there is none, or if the request does not use it. */
+/* Looks for a peer's replicated flow that matches a client's packet. Returns STEP_OPEN_FLOW if no such flow applies. */
 __noinline enum step find_shadow_of_request(hook_context *context, struct scratch *scratch)
 {
 	struct flow_entry *shadow;
@@ -123,7 +123,11 @@ __noinline enum step find_shadow_of_request(hook_context *context, struct scratc
 	    (record_peek(&scratch->entry, DIRECTION_FORWARD, HALF_OPEN) &&
 	     belongs_to_half_open_flow(context, packet, &scratch->entry.flow)))
 		return STEP_OPEN_FLOW;
-	if (!shadow_resolve_target(shadow)) /* unknown target: TCP cannot continue, but UDP can use another */
+	/*
+	 * If this node does not have the flow's target, a TCP flow cannot continue, but a UDP flow can get another
+	 * target.
+	 */
+	if (!shadow_resolve_target(shadow))
 		return is_udp(packet) ? STEP_OPEN_FLOW : refuse(scratch, REASON_NO_TARGET);
 	if (is_udp(packet) && !may_serve(packet, shadow->flow.target, SERVES_DATAGRAMS))
 		return STEP_OPEN_FLOW;
@@ -131,7 +135,10 @@ __noinline enum step find_shadow_of_request(hook_context *context, struct scratc
 	return STEP_TRACK_UNCONFIRMED_REQUEST;
 }
 
-/* Decides whether a listener adopts a TCP connection mid-stream, for example one that began on a node that has died. */
+/*
+ * Handles a non-SYN TCP packet that has no flow. The listener may adopt the connection mid-stream, for example because
+ * the connection began on a node that has died.
+ */
 static __always_inline enum step pick_up(hook_context *context, struct scratch *scratch, const struct service *service)
 {
 	if (was_just_confirmed(&scratch->entry))
@@ -144,8 +151,8 @@ static __always_inline enum step pick_up(hook_context *context, struct scratch *
 }
 
 /*
- * Finds a request's listener, and its shadow or half-open flow. SYNs and datagrams skip the lookup of half-open flows,
- * because inserting their new flow finds an existing one anyway.
+ * Finds the listener of a client's packet, and the packet's replicated or half-open flow. SYNs and datagrams skip the
+ * lookup of half-open flows, because record_insert() will find an existing flow anyway.
  */
 __noinline enum step find_unconfirmed_request(hook_context *context, struct scratch *scratch)
 {
@@ -170,7 +177,7 @@ __noinline enum step find_unconfirmed_request(hook_context *context, struct scra
 			return step;
 		packet_key(scratch, DIRECTION_FORWARD);
 	}
-	/* Only a listener without a VIP ignores broadcast and multicast packets. */
+	/* A listener without a VIP matches any destination address, so it must exclude broadcast and multicast. */
 	if (service && !(service->flags & SERVICE_HAS_VIP) && is_multicast(context, packet))
 		return refuse(scratch, REASON_NOT_UNICAST);
 	if (mode_hands_over_listener(service))
@@ -185,7 +192,10 @@ __noinline enum step find_unconfirmed_request(hook_context *context, struct scra
 	return opens ? STEP_OPEN_FLOW : pick_up(context, scratch, service);
 }
 
-/* Gives a request the rewrite and the next hop of the flow in scratch->entry. False if it must be left to TC. */
+/*
+ * Fills in the rewrite and the next hop for a client's packet of the flow in scratch->entry. Returns false if XDP must
+ * leave the packet to TC.
+ */
 static __always_inline bool route_request(hook_context *context, struct scratch *scratch,
 					  const struct settings *settings)
 {
@@ -259,7 +269,11 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 	/* Drop a late SYN-ACK, or the client could use it to open a second connection that has no PROXY header. */
 	if (packet->tcp_flags & TCP_SYN && mode_is_guarded(&entry->flow))
 		return refuse(scratch, REASON_HEADER_PENDING);
-	if (entry->flow.state == FLOW_SHADOWED) /* a SYN-ACK does not promote a shadow: a peer forwarded its SYN */
+	/*
+	 * Any reply but a SYN-ACK makes this node take over a peer's flow. A SYN-ACK answers a SYN that the peer has
+	 * forwarded.
+	 */
+	if (entry->flow.state == FLOW_SHADOWED)
 		return !(packet->tcp_flags & TCP_SYN) && is_from_target(context, packet, entry->flow.target) ?
 			       STEP_CONFIRM :
 			       STEP_TRANSLATE;
@@ -277,7 +291,7 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 	return mode_reply_confirms(context, packet, entry, settings) ? STEP_CONFIRM : STEP_TRANSLATE;
 }
 
-/* Confirms the flow. If the confirming packet is a FIN or an RST, it is applied too. */
+/* Confirms the flow in scratch->entry. If the packet is a FIN or an RST, the flow's state reflects that too. */
 static __always_inline enum step confirm_flow(hook_context *context, struct scratch *scratch)
 {
 	struct flow_entry *entry = &scratch->entry;
@@ -289,7 +303,7 @@ static __always_inline enum step confirm_flow(hook_context *context, struct scra
 			mode_close(context, &scratch->packet, &entry->flow, scratch->rewrite.direction);
 
 		word = flow_next(word, closing.event, closing.flags);
-	} else if (is_closed_unseen(&entry->flow, word)) { /* the client's FIN came before the confirmation */
+	} else if (is_closed_unseen(&entry->flow, word)) { /* the DSR client has already sent its FIN */
 		word = flow_next(word, ON_FLAGS, BOTH_FINS);
 	}
 	result = confirm_by_packet(entry, word);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Describes the shared types and maps to the node, which reads this object's BTF and never loads it into the kernel.
+ * Describes the shared types and maps to user space, which reads this object's BTF and never loads it into the kernel.
  * The BTF of the real programs is incomplete, because clang emits only the types that are used by a map, a variable or
  * a non-inlined function.
  */
@@ -8,8 +8,8 @@
 #include "abi/hello_maps.h"
 
 /*
- * One member for every struct and enum of abi/abi.h, named like its type. The name of the pin directory contains a hash
- * that depends on the order of the members.
+ * This struct has one member for every struct and enum of abi/abi.h, named after its type. The order of the members
+ * matters, because it affects the ABI hash, which is part of the name of the directory for pinned maps.
  */
 struct abi {
 	struct flow_key flow_key;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Expiry runs in the kernel, so that it continues when the node's process is dead. A timer walks the flow table in memory order, one
- * slice at a time, because a whole walk would block a CPU for too long.
+ * Expires flows with a BPF timer, so that expiry continues while the daemon is not running. The timer scans the flow
+ * table in memory order. Each run covers only a few buckets (a "slice"), because a whole scan would block a CPU for too
+ * long.
  */
 #include <asm-generic/errno-base.h>
 #include <linux/pkt_cls.h>
@@ -11,7 +12,7 @@
 #include "flow/record.h"
 
 #define SLICE 128 /* buckets per timer run; each bucket holds 30 flows */
-#define ROUND_NS 5000000000LL /* duration of one walk of the table; a huge table takes longer */
+#define ROUND_NS 5000000000LL /* the duration of one scan of the table; a huge table takes longer */
 #define MIN_PAUSE_NS 2000000LL
 #define MAX_PAUSE_NS 50000000LL
 #define CLOCK_MONOTONIC 1
@@ -19,8 +20,8 @@
 #define LASTING_SECONDS 10
 
 /*
- * Whether a flow may be forged, and is therefore among the first to expire when the table fills up. A TCP connection
- * that was active for LASTING_SECONDS counts as real.
+ * Whether a flow's client address may be forged, which makes the flow one of the first to expire when the table fills
+ * up. A DSR connection over TCP counts as real once it has been active for LASTING_SECONDS.
  */
 static __always_inline bool may_be_forged(const struct flow *flow, const struct settings *settings)
 {
@@ -29,9 +30,9 @@ static __always_inline bool may_be_forged(const struct flow *flow, const struct 
 }
 
 /*
- * Whether the table is so full that this flow must be removed once it is silent. That begins when half of the table is
- * used. For a real flow, flows that may be forged do not count towards that half, so that a flood does not displace it
- * as early.
+ * Whether the table is so full that this flow must be removed as soon as its idle timeout has passed. That is the case
+ * when the table is half full. If this flow is known to be real, possibly forged flows do not count towards that half,
+ * so that a flood does not displace real flows as early.
  */
 static __always_inline bool is_under_pressure(const struct expiry *expiry, const struct flow *flow,
 					      const struct settings *settings)
@@ -52,12 +53,12 @@ static __always_inline bool is_above_high_watermark(const struct expiry *expiry,
 }
 
 /*
- * How long the record of an idle flow is kept. When the table is under pressure, this is the configured timeout.
+ * Returns how long the record of an idle flow is kept. If the table is filling up, this is the configured timeout.
  * Otherwise it is the longer time that RFC 5382 and RFC 4787 require, because a target may take longer than the timeout
  * to answer.
  *
- * A client's RST may be forged. So it shortens the time only to the configured timeout, or above the high watermark
- * to the closing timeout.
+ * A client's RST may be forged, so it normally shortens the time only to the configured timeout. Once the table is
+ * above its high watermark, an RST shortens the time to the closing timeout.
  */
 static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, const struct settings *settings,
 					  const struct expiry *expiry)
@@ -68,7 +69,8 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 
 	if (flags_of(word) & FLOW_RESET)
 		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : timeout;
-	if (is_closed_unseen(flow, word)) /* closed flows may fill only half of the quota for forgeable flows */
+	/* Expire closed DSR flows early once forgeable flows fill half of their share of the table. */
+	if (is_closed_unseen(flow, word))
 		return expiry->datagrams >= settings->high_watermark / 3 ? settings->closing_timeout : timeout;
 	return state_of(word) == FLOW_CLOSING || retention < timeout || is_under_pressure(expiry, flow, settings) ?
 		       timeout :
@@ -76,8 +78,8 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 }
 
 /*
- * How long a flow may be idle before it becomes silent. A client's RST shortens this time. A forged RST does no harm,
- * because a silent flow still forwards packets.
+ * Returns how long a flow may be idle before it moves to FLOW_SILENT. A client's RST shortens this time. A forged RST
+ * does no harm, because a flow in FLOW_SILENT still forwards packets.
  */
 static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word, const struct settings *settings)
 {
@@ -88,8 +90,8 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
 }
 
 /*
- * Whether a half-open flow is a stalled handshake. A reply that failed the reverse path check counts as progress.
- * Direct server return is an exception, because it sets ANSWERED_UNPROVEN on every flow.
+ * Whether a timed-out half-open flow is reported as a failed handshake. It is not reported if it has ANSWERED_UNPROVEN,
+ * because a reply did arrive. Direct server return sets that flag on every flow, so the flag is ignored in that mode.
  */
 static __always_inline bool has_failed(const struct flow *flow)
 {
@@ -149,8 +151,8 @@ static __always_inline void flow_expire(__u32 id, struct flow *flow, __u64 word,
 }
 
 /*
- * Applies the timeouts to a record. It is a global function, so the verifier checks it once and not for each slot of a
- * bucket.
+ * Applies the timeouts to a record. This function is global, so that the verifier checks it once and not for each
+ * record of a bucket.
  */
 __noinline int flow_examine(__u32 id)
 {
@@ -166,14 +168,17 @@ __noinline int flow_examine(__u32 id)
 	word = flow_word(flow);
 	protocol = flow->protocol;
 	/*
-	 * Read flow->seen after the state, because track_close() writes it before the state. Read it only once, so that
-	 * record_free() notices a later refresh and keeps the record.
+	 * Read flow->seen after the state, because track_close() writes the two in the opposite order. Read flow->seen
+	 * only once, so that record_free() notices a later update and keeps the record.
 	 */
 	seen = *(const volatile __u32 *)load_after(word, &flow->seen);
 	idle = elapsed(seen, now);
 	if (is_in(HALF_OPEN, state_of(word))) {
 		expiry->counting++;
-		/* Direct server return sees no replies, so all its flows get the long timeout, except those with only a SYN. */
+		/*
+		 * has_timed_out() gives every half-open DSR flow the long timeout. Apply the short SYN timeout if the
+		 * flow has seen only a SYN.
+		 */
 		if (has_timed_out(flow, settings, now) ||
 		    (flow->mode & MODE_DSR && state_of(word) == FLOW_SYN_SENT && idle > settings->syn_timeout))
 			half_open_expire(id, flow, word, seen);
@@ -186,8 +191,8 @@ __noinline int flow_examine(__u32 id)
 		if (idle > retention_of(flow, word, settings, expiry))
 			flow_expire(id, flow, word, expiry);
 		else if (idle <= active_for)
-			flow_change(id, word, ON_ACTIVE,
-				    0); /* in case a packet arrived just as the flow became silent */
+			/* Reactivate the flow, in case a packet arrived just as it moved to FLOW_SILENT. */
+			flow_change(id, word, ON_ACTIVE, 0);
 		else if (state_of(word) == FLOW_ESTABLISHED)
 			flow_change(id, word, ON_IDLE, 0);
 		if (settings->proxy_options && is_open(flow, flow_word(flow)))
@@ -196,11 +201,11 @@ __noinline int flow_examine(__u32 id)
 	return 0;
 }
 
-#define MAX_AGE 0x70000000u /* jiffies; a greater age would soon wrap around and look like a time in the future */
+#define MAX_AGE 0x70000000u /* in jiffies; a greater age would soon wrap around and look like a future time */
 
 /*
- * Requests an endpoint probe if one is due, and returns whether it did. If mark is set, an idle flow is first marked for probes. A
- * deleted flow is probed again if its endpoints have not answered yet.
+ * Asks user space for a keepalive probe if one is due, and returns whether it did. If "mark" is set, probes are first
+ * scheduled for an idle flow. A deleted flow is probed until its endpoints answer or its tries are used up.
  */
 __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 {
@@ -219,8 +224,8 @@ __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 }
 
 /*
- * Marks and probes the flows of a bucket. At most one flow is probed per call, which spreads the probes of a full table
- * over several rounds.
+ * Calls flow_probe() for the flows of a bucket. At most one probe is requested per call, which spreads the probes for a
+ * full table over several scans.
  */
 __noinline int bucket_probe(__u32 index, bool mark)
 {
@@ -258,7 +263,8 @@ __noinline int bucket_examine(__u32 number)
 		if (bucket->tag[way] <= TAG_V6_ADDRESSES)
 			continue;
 		/*
-		 * Cap the flow's age. A second is added because another CPU may have set flow->created after the clock was read here.
+		 * Cap the flow's age, so that it cannot wrap around. The comparison allows one second of slack, because
+		 * another CPU may have set flow->created after "now" was read.
 		 */
 		if (now + settings->hz - flow->created > MAX_AGE + settings->hz &&
 		    is_in(CONFIRMED | SHADOWED, flow->state))
@@ -305,9 +311,9 @@ static int expire_slice(void *map, __u32 *key, struct expiry *expiry)
 }
 
 /*
- * Starts the expiry timer. The node runs this once after each load, so that the timer calls the new version of the
- * program. Returns 0 or an errno. It can fail because the timer's memory must be allocated without blocking, or because
- * the timer is firing on another CPU.
+ * Starts the expiry timer, and returns 0 or an errno. User space runs this program once after each load, so that the
+ * timer calls the new version of the code. It can fail if the timer's memory cannot be allocated without blocking, or
+ * if the timer is firing on another CPU.
  */
 SEC("tc")
 int weir_expire(struct __sk_buff *context)

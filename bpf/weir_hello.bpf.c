@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * The programs for delayed binding; see sni/bind.h. The programs in weir_tc.bpf.c tail-call weir_hello for packets of
- * connections that have no target yet. It runs at TC because one packet has to become several, which XDP cannot do.
- * This is a separate object file, so that hosts without SNI routes neither verify it nor allocate its tables.
+ * The programs for SNI routing (delayed binding); see sni/bind.h. The programs in weir_tc.bpf.c tail-call weir_hello
+ * for packets of connections that have no target yet. weir_hello runs at TC because it must turn one packet into
+ * several, which XDP cannot do. This is a separate object file, so that hosts without SNI routes neither verify it nor
+ * allocate its tables.
  */
 #include "balance.h"
 #include "hook/tc.h"
@@ -14,7 +15,7 @@
 #include "sni/bind_target.h"
 #include "trace.h"
 
-#define HELLO_TIMEOUT_MS 3000 /* longer than a distant client needs to retransmit a lost hello twice */
+#define HELLO_TIMEOUT_MS 3000 /* lets a distant client retransmit a lost ClientHello twice */
 
 static __always_inline bool hook_proxies_handshakes(void)
 {
@@ -92,7 +93,7 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 	return tc_refuse(context, scratch);
 }
 
-/* Builds the key of the flow's requests from the entry that this reply belongs to. */
+/* Builds the client-to-VIP key for the flow in "entry", which was found by a reply. */
 static __always_inline void entry_request_key(struct flow_key *key, const struct flow_entry *entry,
 					      const struct packet *packet)
 {
@@ -104,8 +105,8 @@ static __always_inline void entry_request_key(struct flow_key *key, const struct
 }
 
 /*
- * Finds out whether the packet comes from a client or a target, and stores its connection's details in scratch and
- * binding. Returns BIND_BALANCE if the connection is not, or no longer, in delayed binding.
+ * Determines whether the packet comes from a client or a target, and stores the details of its connection in "scratch"
+ * and "binding". Returns BIND_BALANCE if the packet needs no SNI routing.
  */
 __noinline enum bind_step find_sender(struct scratch *scratch, struct hello_scratch *binding)
 {
@@ -135,8 +136,8 @@ __noinline enum bind_step find_sender(struct scratch *scratch, struct hello_scra
 }
 
 /*
- * Parses the packet. If the next step needs the connection's hello, locks that set of the hello table and looks the
- * hello up.
+ * Parses the packet, and returns the first step. If that step needs the connection's entry in the hello table, this
+ * function also locks the entry's set and looks the entry up.
  */
 __noinline enum bind_step classify_packet(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {
@@ -161,7 +162,8 @@ __noinline enum bind_step classify_packet(hook_context *context, struct scratch 
 	if (step == BIND_MATCH_CLIENT && is_syn(packet)) {
 		if (binding->flags & SERVICE_SNI)
 			return BIND_ANSWER_SYN;
-		record_remove(&scratch->entry, HALF_OPEN); /* left over from when the listener had SNI routes */
+		/* Remove any flow that is left over from when the listener had SNI routes. */
+		record_remove(&scratch->entry, HALF_OPEN);
 		return BIND_BALANCE;
 	}
 	binding->hash = tuple_hash(&binding->arrival.key, 0);
@@ -172,7 +174,10 @@ __noinline enum bind_step classify_packet(hook_context *context, struct scratch 
 	return step;
 }
 
-/* As in balance(), each step returns the next one. They are all called from here, which keeps the call chains short. */
+/*
+ * Runs the steps of SNI routing. Each step returns the next one, and all are called from here, so that the BPF call
+ * stack stays shallow.
+ */
 static __always_inline enum bind_step bind(hook_context *context, struct scratch *scratch,
 					   struct hello_scratch *binding)
 {
@@ -204,7 +209,10 @@ static __always_inline enum bind_step bind(hook_context *context, struct scratch
 	return step;
 }
 
-/* Reports a client that is refused before it has a flow. Such a refusal ends bind() at once, so the entry still has the client's key. */
+/*
+ * Reports a client that bind() has refused before the client had a flow. scratch->entry still holds the client's key,
+ * because no step runs after a refusal.
+ */
 static __always_inline void report_refused_client(struct scratch *scratch, const struct hello_scratch *binding)
 {
 	if (binding->reason == REASON_DENIED || binding->reason == REASON_SOURCE_LIMITED ||
@@ -226,7 +234,7 @@ static __always_inline int hello_verdict(hook_context *context, struct scratch *
 	case BIND_REDIRECTED:
 		return TC_ACT_REDIRECT;
 	default:
-		return drop(binding->reason); /* TC_ACT_STOLEN is not used: TCX treats it as "continue" */
+		return drop(binding->reason); /* TC_ACT_STOLEN would not do: TCX treats it as "continue" */
 	}
 }
 
@@ -236,7 +244,7 @@ int weir_hello(struct __sk_buff *context)
 	struct hello_scratch *binding = hello_scratch_find();
 	struct scratch *scratch = scratch_find();
 
-	/* The program that tail-called this one has already begun the packet's trace, if it is traced. */
+	/* trace_begin() is not needed, because the program that made the tail call has already called it. */
 	return scratch && binding ? traced(context, scratch, hello_verdict(context, scratch, binding)) : TC_ACT_SHOT;
 }
 

@@ -29,7 +29,9 @@ static __always_inline __u32 ifindex_of(__u64 device)
 	return BPF_CORE_READ(known, ifindex);
 }
 
-/* Tracepoints report events of all network namespaces, and each namespace numbers its interfaces from 1. */
+/*
+ * Whether a device is in our network namespace. Tracepoints fire for all namespaces, whose interface indices overlap.
+ */
 static __always_inline bool is_in_our_namespace(__u64 device, const struct settings *config)
 {
 	struct net_device *known = (void *)device;
@@ -37,7 +39,10 @@ static __always_inline bool is_in_our_namespace(__u64 device, const struct setti
 	return BPF_CORE_READ(known, nd_net.net, net_cookie) == config->namespace;
 }
 
-/* Whether an error means that the driver accepts no XDP frames at all, unlike a full queue or a link that is down. */
+/*
+ * Whether an error means that the driver accepts no XDP frames at all, as opposed to a full queue or a link that is
+ * down.
+ */
 static __always_inline bool is_refusal(int error)
 {
 	return error == -ENXIO || error == -EOPNOTSUPP || error == -EINVAL;
@@ -59,7 +64,7 @@ static __always_inline void count_lost(__u64 from, __u32 to, int frames, int err
 	*counter += frames;
 	if (is_refusal(error) && link && link->flags & LINK_REDIRECT) {
 		link->flags &= ~LINK_REDIRECT;
-		config->generation++; /* so that flows look up their next hops again */
+		config->generation++; /* invalidates the cached next hops */
 	}
 }
 

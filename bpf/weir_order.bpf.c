@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * Executes the node's commands for single flows: it stores the flows of peers as shadows, ends flows for an operator,
- * and adopts the flows of an earlier data path. One thread of the node runs this program. Meanwhile, packets on other
- * CPUs may confirm or promote a flow.
+ * Executes commands from user space that change single flows. The commands store the flows that peers replicate, end
+ * flows for an operator, and copy flows during an upgrade. Only one thread runs this program, but packets on other CPUs
+ * may change the same flows concurrently.
  */
 #include "order/entry.h"
 #include "order/ownership.h"
@@ -10,8 +10,8 @@
 #include "order/adoption.h"
 
 /*
- * Returns this program's own scratch memory. It cannot share that of the packet programs, because a packet may
- * interrupt it on the same CPU.
+ * Returns this program's own scratch memory. The per-CPU scratch memory cannot be used, because a packet may interrupt
+ * this program and overwrite it.
  */
 static __always_inline struct scratch *order_scratch_find(void)
 {
@@ -60,8 +60,8 @@ static __always_inline enum order_result order_dispatch(struct flow_order *order
 }
 
 /*
- * Executes one command, and returns false at the end of the list. A global function, so that the verifier checks it
- * only once.
+ * Executes one command, and returns false at the end of the list. This function is global, so that the verifier checks
+ * it only once.
  */
 __noinline bool order_run(__u32 index)
 {
@@ -72,7 +72,8 @@ __noinline bool order_run(__u32 index)
 	if (!order || !settings || !scratch || order->work == ORDER_NOTHING)
 		return false;
 	entry_from_order(&scratch->entry, order, settings);
-	if (order->work == ORDER_PUT) /* if the scan finds no record, as is usual, it saves two searches */
+	/* A new flow usually has no record yet, and then one scan of the tags saves two searches. */
+	if (order->work == ORDER_PUT)
 		entry_scan_tags(&scratch->entry);
 	scratch->shadow = scratch->entry;
 	order->result = order_dispatch(order, scratch);
@@ -80,8 +81,8 @@ __noinline bool order_run(__u32 index)
 }
 
 /*
- * Loads the cache lines that a command will need, and returns false at the end of the list. Nothing here waits for the
- * loads, so the cache misses of several commands overlap.
+ * Prefetches the cache lines that a command will need, and returns false at the end of the list. The loaded values are
+ * not used, so the cache misses of several commands overlap.
  */
 __noinline bool order_prefetch(__u32 index)
 {

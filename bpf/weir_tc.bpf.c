@@ -17,7 +17,7 @@
 #include "select/rejection.h"
 #include "trace.h"
 
-/* PACKET_OTHERHOST of linux/if_packet.h, which would drag in the C library. */
+/* The value of PACKET_OTHERHOST. Including <linux/if_packet.h> would pull in the C library. */
 #define PACKET_TO_OTHER_HOST 3
 
 /*
@@ -65,8 +65,8 @@ static __always_inline enum step hook_parse(hook_context *context, struct scratc
 }
 
 /*
- * Tail-calls weir_hello. On arm64, a program with subprograms can make tail calls only since Linux 6.0. That version is
- * detected by a helper that it introduced.
+ * Tail-calls the SYN proxy, weir_hello. On arm64, a program with subprograms can make tail calls only since Linux 6.0.
+ * The code detects that version by the presence of a helper that was added in 6.0.
  */
 static __always_inline int hand_over(hook_context *context)
 {
@@ -76,9 +76,9 @@ static __always_inline int hand_over(hook_context *context)
 }
 
 /*
- * Whether a packet is a reply that the server's node has already translated (endpoint.h), so that its source is a VIP
- * of this host. The kernel would drop such a packet as a martian. If it is one, scratch->rewrite is set up to forward
- * it to the client unchanged.
+ * Whether a packet is a reply that a peer has already translated, because that peer hosts the server (endpoint.h). The
+ * packet's source is then a VIP of this host, so the kernel would drop it as a martian. For such a reply, this function
+ * sets up scratch->rewrite to forward it to the client unchanged.
  */
 __noinline bool find_translated_reply(hook_context *context, struct scratch *scratch)
 {
@@ -135,8 +135,8 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 	if (step != STEP_REFUSE)
 		return TC_ACT_UNSPEC;
 	/*
-	 * The hop's MTU cannot be trusted either: a client can lower the MTU of this host's route to it with a forged ICMP
-	 * error. So do not report a harmful MTU to a full-NAT target.
+	 * Do not report a very small MTU to a full-NAT target, which would apply it to all clients. A client can lower
+	 * the MTU of this host's route to it by forging an ICMP error.
 	 */
 	if (scratch->reason == REASON_TOO_BIG &&
 	    !mode_may_report_mtu(&scratch->rewrite, scratch->rewrite.direction == DIRECTION_REPLY,
@@ -175,7 +175,7 @@ int weir_ingress(struct __sk_buff *context)
 	return traced(context, scratch, balance(context, scratch, false));
 }
 
-/* Runs at the receiving end of the veth pair in which held packets circulate; see output/fragment_queue.h. */
+/* Runs at the receiving end of the veth pair in which queued packets circulate; see output/fragment_queue.h. */
 SEC("tc")
 int weir_wait(struct __sk_buff *context)
 {
@@ -199,7 +199,7 @@ int weir_egress(struct __sk_buff *context)
 	return traced(context, scratch, balance(context, scratch, true));
 }
 
-/* The node runs this with an empty frame, after it has written a struct question. */
+/* Answers "weir explain". User space writes a struct question, and then runs this program with an empty frame. */
 SEC("tc")
 int weir_explain(struct __sk_buff *context)
 {

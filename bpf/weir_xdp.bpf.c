@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
-/* The programs at XDP. An interface runs one of them, chosen by its kind and its XDP mode. */
+/* The XDP programs. Each interface runs one of them, depending on the interface's type and XDP mode. */
 #define HOOK_XDP
 #include "balance.h"
 #include "fast_handshake.h"
@@ -7,7 +7,7 @@
 #include "hook/xdp.h"
 #include "trace.h"
 
-/* A bond drops frames that arrive at a standby member. */
+/* Whether an interface is a standby member of a bond. The bond drops its frames, so XDP must not forward them. */
 static __always_inline bool is_standby(__u32 interface, const struct settings *settings)
 {
 	return is_special_in(settings, interface) && interface_has(interface, LINK_STANDBY);
@@ -40,7 +40,7 @@ static __always_inline int xdp_main(struct xdp_md *context, bool may_be_partial)
 	scratch = scratch_find();
 	if (!scratch)
 		return XDP_PASS;
-	if (verdict == FAST_TRACE) { /* a traced packet takes the same path as any other */
+	if (verdict == FAST_TRACE) { /* start the trace, then run the fast path as for any packet */
 		is_traced = trace_begin(context, scratch, TRACE_XDP);
 		verdict = try_fast_path(context, may_be_partial, true);
 	}
@@ -57,7 +57,7 @@ static __always_inline int xdp_main(struct xdp_md *context, bool may_be_partial)
 	return verdict;
 }
 
-/* The program for physical NICs, whose packets are not merged and have complete checksums. */
+/* The program for physical NICs, whose packets have complete checksums and have not been merged by GRO. */
 SEC("xdp.frags")
 int weir_xdp(struct xdp_md *context)
 {
@@ -65,9 +65,9 @@ int weir_xdp(struct xdp_md *context)
 }
 
 /*
- * The program for packets from this host or from another guest on the same machine, and for merged packets. Their
- * checksum may be partial, because the sender offloaded it to a NIC that they never reach. Only TC can see that for
- * certain.
+ * The program for interfaces that receive packets from this host or from another VM on the same machine, or packets
+ * that were merged by GRO. Such a packet may have a partial checksum, because the sender relied on checksum offload.
+ * Only TC can detect that reliably.
  */
 SEC("xdp.frags")
 int weir_xdp_local(struct xdp_md *context)
@@ -76,8 +76,8 @@ int weir_xdp_local(struct xdp_md *context)
 }
 
 /*
- * Like weir_xdp_local(), for generic XDP, but without multi-buffer support. For a multi-buffer program, the kernel
- * copies the packet and loses the offset of its Ethernet header (seen in 6.18), so TC would not find that header.
+ * The variant of weir_xdp_local() for generic XDP, without multi-buffer support. For a multi-buffer program, the kernel
+ * copies the packet and loses the offset of its Ethernet header (seen in Linux 6.18), so TC would not find that header.
  */
 SEC("xdp")
 int weir_xdp_generic(struct xdp_md *context)

@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Definitions that every header in abi/ needs. */
 #ifndef WEIR_ABI_BASE_H
 #define WEIR_ABI_BASE_H
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The maps that describe the configuration and the host. The engine's thread writes them, unless a comment names
- * another writer. See maps.h for the conventions.
+ * The maps that describe the configuration and the host. The Engine thread in user space writes them, unless a comment
+ * names another writer. See maps.h for the conventions.
  */
 #ifndef WEIR_ABI_CONFIG_MAPS_H
 #define WEIR_ABI_CONFIG_MAPS_H
@@ -52,8 +52,8 @@ struct {
 
 /*
  * The Maglev tables, whose slots hold target indices. Four slots share one element, because an array element takes at
- * least 8 bytes. The node memory-maps this array, and fills a slice before a group points to it. Read a slot with
- * slot_target().
+ * least 8 bytes. User space memory-maps this array, and fills in a table before any group refers to it. Read a slot
+ * with slot_target().
  */
 #define SLOTS_IN_WORD 4
 struct {
@@ -64,7 +64,10 @@ struct {
 	__type(value, __u64);
 } slots SEC(".maps");
 
-/* The targets of each Maglev table, see select/members.h. Written together with the table. */
+/*
+ * A list of the distinct targets in each Maglev table, see select/members.h. The list is written together with the
+ * table.
+ */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(map_flags, BPF_F_MMAPABLE);
@@ -104,7 +107,9 @@ struct {
 	__type(value, struct link);
 } links SEC(".maps");
 
-/* The interfaces that have lost their listeners, and stay attached only for existing connections. */
+/*
+ * The interfaces that no longer have listeners. Our programs stay attached to them only to serve existing connections.
+ */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);
@@ -122,7 +127,7 @@ struct {
 	__type(value, __u32);
 } access_lists SEC(".maps");
 
-/* The options of each proxy, by proxy ID. A proxy that sets none of them has no element. */
+/* The options of each proxy, by proxy ID. A proxy that uses only the defaults has no element. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);
@@ -149,8 +154,8 @@ struct {
 } own_addresses SEC(".maps");
 
 /*
- * The next three maps are for output/guard.h: the targets' addresses, the client-facing interfaces, and the pinholes
- * that let replies through to targets. The data path writes the pinholes.
+ * The next three maps are for the firewall in output/guard.h. They hold the targets' addresses, the client-facing
+ * interfaces, and the pinholes that let replies through to targets. The data path writes the pinholes.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
@@ -183,7 +188,7 @@ struct {
 	__type(value, struct settings);
 } settings SEC(".maps");
 
-/* The MACs of a VIP's other servers, only for VIPs that also have a server on this host. Writer: the node. */
+/* For each VIP that has a backend server on this host: the MACs of the VIP's other servers. Writer: user space. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Updates the counters. Most are per CPU: an update takes 2.6 ns, and the reader sums them. */
+/*
+ * Functions that update the counters. Most counters are per CPU, so an update takes only 2.6 ns and the reader must sum
+ * them.
+ */
 #ifndef WEIR_ABI_COUNTERS_H
 #define WEIR_ABI_COUNTERS_H
 
@@ -22,7 +25,7 @@ static __always_inline void count_half_open(__u32 target, __s64 by)
 {
 	struct target_counters *counters = counters_of(target);
 
-	if (counters) /* atomic, because a packet may interrupt a program that the node runs */
+	if (counters) /* add atomically, because a packet may interrupt a program that user space runs */
 		__sync_fetch_and_add(&counters->half_open, by);
 }
 

@@ -54,7 +54,7 @@ struct failure {
 };
 WEIR_ASSERT_SIZE(struct failure, 80);
 
-/* A recently counted failure, so that the client's retransmissions are not counted again. */
+/* Remembers a recently counted connection failure, so that the client's retransmissions are not counted again. */
 struct failure_mark {
 	__u32 hash;
 	__u32 seen;
@@ -72,8 +72,8 @@ struct budget {
 WEIR_ASSERT_SIZE(struct budget, 8);
 
 /*
- * Indices in the maps "budgets" and "omitted". Each enum failure_kind has its own budget, so that a flood of one kind
- * does not suppress the reports of another.
+ * Indices in the maps "budgets" and "omitted", which limit the rate of reports. Each enum failure_kind has its own
+ * limit, so that a flood of one kind of failure does not suppress the reports of another kind.
  */
 enum budget_number {
 	BUDGET_TRACE = FAILURE_KINDS,
@@ -106,7 +106,7 @@ enum trace_verdict {
 
 #define TRACE_BYTES 256
 
-/* A frame before and after the data path. */
+/* A traced frame, captured both before and after the data path has handled it. */
 struct trace {
 	struct flow_ends ends;
 	__u64 time;
@@ -126,23 +126,23 @@ WEIR_ASSERT_SIZE(struct trace, 600);
 struct tracing {
 	struct trace trace;
 	__u32 is_active;
-	__u32 verdicts[REASON_COUNT | 1]; /* the low 32 bits of each reason's counter before the packet; an odd length avoids padding */
+	__u32 verdicts[REASON_COUNT | 1]; /* the low 32 bits of each reason's counter before the packet was handled; the array length is odd to avoid padding */
 };
 WEIR_ASSERT_SIZE(struct tracing, 604 + 4 * (REASON_COUNT | 1));
 
-/* How a new connection would get its target. */
+/* The method by which a new connection's target would be selected. */
 enum choice_by {
 	BY_HASH = 0,
 	BY_CLIENT = 1,
 	BY_STORED = 2,
 	BY_TURN = 3,
 	BY_LOAD = 4,
-	BY_RECORD = 5, /* the target of the previous connection from the same port */
+	BY_RECORD = 5, /* the connection reuses the target of the previous connection from the same client port */
 };
 
 /*
- * The input and output of "weir explain". The node writes the client and the VIP in "ends", and the fields name,
- * wildcard and interface. The program weir_explain writes the rest.
+ * The input and output of the command "weir explain". User space writes the client and the VIP in "ends", and the
+ * fields "name", "wildcard" and "interface". The BPF program weir_explain writes all other fields.
  */
 struct question {
 	struct flow_ends ends;
@@ -150,11 +150,11 @@ struct question {
 	struct sni_key wildcard;
 	__u32 interface;   /* the incoming interface */
 	__u16 reason;	   /* enum reason: why the connection is refused, or how its packet is sent */
-	__u16 is_over;	   /* the existing record belongs to an ended connection, so the result describes the next connection */
+	__u16 is_over;	   /* true if the flow record that was found is for an ended connection; the result then describes the client's next connection */
 	__u32 group_offset; /* group_offset and group_size locate the Maglev table of the selected group */
 	__u32 group_size;
 	__u32 hop_interface;
-	__u32 age;	   /* age, idle, state and owner describe an existing record */
+	__u32 age;	   /* age, idle, state and owner describe the connection's flow record, if it has one */
 	__u32 idle;
 	__u8 state;
 	__u8 owner;
@@ -164,7 +164,7 @@ struct question {
 	__be32 next_hop[4];
 	__be16 source_port;
 	__u8 next_hop_family;
-	__u8 named;	   /* 1: an SNI route matches "name"; 2: one matches "wildcard" */
+	__u8 named;	   /* 1: an SNI route matches the field "name"; 2: an SNI route matches the field "wildcard"; 0: neither */
 };
 WEIR_ASSERT_SIZE(struct question, 660);
 

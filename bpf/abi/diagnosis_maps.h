@@ -5,7 +5,9 @@
 
 #include "abi/maps.h"
 
-/* Writer: data path; the node removes the entries of removed proxies and targets. */
+/*
+ * The number of failed connections. Writer: data path; user space deletes the entries of removed proxies and targets.
+ */
 struct {
 	__uint(type, BPF_MAP_TYPE_PERCPU_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);
@@ -14,7 +16,7 @@ struct {
 	__type(value, __u64);
 } failure_counts SEC(".maps");
 
-/* Writer of the next six maps: data path. */
+/* The data path writes the next six maps. */
 #define FAILURE_MARKS 4096
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
@@ -54,7 +56,10 @@ struct {
 	__type(value, struct tracing);
 } tracings SEC(".maps");
 
-/* Scratch memory for the expiry timer, whose stack is too small for a flow entry. The timer never runs concurrently. */
+/*
+ * Scratch memory for the expiry timer, whose stack is too small for a flow entry. One element is enough, because the
+ * timer never runs on two CPUs at once.
+ */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, 1);
@@ -62,7 +67,7 @@ struct {
 	__type(value, struct flow_entry);
 } expiry_scratch SEC(".maps");
 
-/* Writer: the node, before it sets settings.trace_until. */
+/* The filter that selects the packets to trace. Writer: user space, before it sets settings.trace_until. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, 1);
@@ -71,8 +76,9 @@ struct {
 } trace_filters SEC(".maps");
 
 /*
- * The input and output of "weir explain". Writers: the node, then weir_explain. That program also has its own scratch
- * map, because a packet may interrupt it and overwrite the per-CPU one.
+ * The input and output of "weir explain". User space writes the question, and the program weir_explain writes the
+ * answer. weir_explain has its own scratch map, because a packet may interrupt the program and overwrite the per-CPU
+ * scratch map.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);

@@ -19,14 +19,14 @@ enum flow_state {
 	FLOW_SYN_RECEIVED = 2,	 /* half open: the target's SYN-ACK was seen */
 	FLOW_PICKED_UP = 3,	 /* half open: adopted mid-stream, because the first packet that this node saw was not a SYN */
 	FLOW_UDP_NEW = 4,	 /* half open: only the client has sent datagrams */
-	FLOW_ESTABLISHED = 5,	 /* confirmed */
+	FLOW_ESTABLISHED = 5,	 /* confirmed, and neither closed nor timed out */
 	FLOW_CLOSING = 6,	 /* confirmed, and closed by both ends or reset by the target */
-	FLOW_REPLACED = 7,	 /* ended; expiry frees the record */
+	FLOW_REPLACED = 7,	 /* the flow has ended, and the expiry timer will free its record */
 	FLOW_UDP_ANSWERED = 8,	 /* half open: the target has sent a datagram */
 	FLOW_PICKED_UP_FIN = 9,	 /* half open: adopted mid-stream, and the client has sent its FIN */
 	FLOW_SHADOWED = 10,	 /* a replica of a flow that a peer owns */
-	FLOW_SILENT = 11,	 /* confirmed, but idle for longer than its timeout: kept only while the table has spare capacity */
-	FLOW_GUEST = 12,	 /* would be confirmed if the table were not full; evicted after the half-open flows */
+	FLOW_SILENT = 11,	 /* confirmed, but idle for longer than its timeout; the record is kept only while the table has spare capacity */
+	FLOW_GUEST = 12,	 /* the flow would be confirmed if the table were not full; it can be evicted, but half-open flows are evicted first */
 	FLOW_GUEST_CLOSING = 13, /* a FLOW_GUEST whose target has sent its FIN */
 };
 
@@ -36,9 +36,9 @@ enum flow_flag {
 	FLOW_FIN_TARGET = 2,
 	FLOW_RESET = 4,		    /* either end has sent an RST */
 	FLOW_DELETED = 8,	    /* an operator has ended the flow */
-	FLOW_CLOSED_BY_TARGET = 16, /* the target has sent an RST, or has acknowledged the client's FIN after its own */
-	FLOW_PROMOTED = 32,	    /* only in EVENT_OPENED: a peer owned the flow until now */
-	FLOW_REOPENING = 64,	    /* a new connection from the same client port has its own record, and is not confirmed yet */
+	FLOW_CLOSED_BY_TARGET = 16, /* the target has sent an RST, or has both sent its FIN and acknowledged the client's FIN */
+	FLOW_PROMOTED = 32,	    /* set only in an EVENT_OPENED event: this node has taken the flow over from a peer */
+	FLOW_REOPENING = 64,	    /* the client has begun a new connection from the same port, which has a separate, still unconfirmed record */
 };
 
 /* The flags that record how far a TCP connection has closed. They are sent to peers, so their values are fixed. */
@@ -47,15 +47,15 @@ enum flow_flag {
 /* How a flow is forwarded, see mode/mode.h. A flow keeps the mode that it began with. */
 enum flow_mode {
 	MODE_NAT = 0,
-	MODE_FULL_NAT = 1, /* the source is translated too */
+	MODE_FULL_NAT = 1, /* both the destination and the source are translated */
 	MODE_DSR = 2,	   /* nothing is translated, and the target answers the client directly */
 
-	/* Flags that are added to a mode. */
+	/* The remaining values are flags that are ORed with one of the modes above. */
 	MODE_PROXY_V1 = 8,	 /* the target first receives a PROXY protocol header */
 	MODE_PROXY_V2 = 16,
 	MODE_NO_TIMESTAMPS = 32, /* the timestamp option is removed from the SYN, see mode/source_port.h */
-	MODE_HOST_SOURCE = 64,	 /* the source address does not move on failover, so no peer can take the flow over */
-	MODE_SPLICED = 128,	 /* this host has proxied the client's handshake */
+	MODE_HOST_SOURCE = 64,	 /* the translated source address stays on this host after a failover, so no peer can take the flow over */
+	MODE_SPLICED = 128,	 /* this host answered the client's SYN itself, and later joined the connection to a target */
 };
 
 /* The addresses, ports and protocol of a packet. */
@@ -73,7 +73,7 @@ WEIR_ASSERT_SIZE(struct flow_key, 40);
 struct tunnel {
 	__u16 port;  /* the GUE port, in host order; 0: IP in IP */
 	__u8 family; /* the address family of the outer header, and so of the target */
-	__u8 source; /* the outer source address, as an index in the map "sources"; 0: this host's address on the route */
+	__u8 source; /* the outer source address, as an index in the map "sources"; 0: use this host's address on the route to the target */
 };
 WEIR_ASSERT_SIZE(struct tunnel, 4);
 
@@ -94,54 +94,54 @@ struct flow {
 	__be32 address; /* the target's address */
 	__be16 port;	/* the target's port */
 	__u16 target;	/* the target's index in the maps "targets" and "target_counters" */
-	__u32 seen;	/* the time of the last packet, updated once a second; for a shadow, of the peer's last report */
-	__u32 created;	/* when the flow began or last sent its PROXY header; confirmed TCP: when it was confirmed */
+	__u32 seen;	/* when the last packet passed, updated once a second; in FLOW_SHADOWED, when the peer last reported the flow */
+	__u32 created;	/* when the flow began, or when its PROXY header was last sent; for a confirmed TCP flow, when it was confirmed */
 	union {
 		__u32 acknowledgment;  /* TCP in FLOW_SYN_RECEIVED: the ACK number that completes the handshake */
 		__u32 fin_acknowledgment; /* TCP with FLOW_FIN_CLIENT: the ACK number that acknowledges the client's FIN */
-		__u32 sequence_offset; /* MODE_SPLICED: the shift of the target's sequence numbers, see mode/splice.h */
-		__u32 target_checked;  /* UDP: the time of the last check that the target may still serve the flow */
-		__u32 udp_timeout;     /* half-open UDP: the proxy's timeout; 0: the global one */
-		__u32 retries;	       /* FLOW_SYN_SENT, unless MODE_DSR: the retries left and the targets tried, see flow/retry.h */
+		__u32 sequence_offset; /* MODE_SPLICED: the offset that is added to the target's sequence numbers, see mode/splice.h */
+		__u32 target_checked;  /* UDP: when the data path last checked that the target may still serve the flow */
+		__u32 udp_timeout;     /* half-open UDP: the proxy's idle timeout; 0: use the global timeout */
+		__u32 retries;	       /* in FLOW_SYN_SENT, except with MODE_DSR: the number of SYN retries left and the targets already tried, see flow/retry.h */
 	};
 	__u8 proxy[3];	  /* the proxy's ID, low byte first */
 	union {
-		__u8 owner;  /* FLOW_SHADOWED: the owner number of the peer that forwards the flow */
-		__u8 probes; /* confirmed or deleted: the state of endpoint probes, see flow/probe.h; half open: 0 */
+		__u8 owner;  /* FLOW_SHADOWED: identifies the peer that forwards the flow, as an index in the map "shadow_owners" */
+		__u8 probes; /* the state of the keepalive probes for a confirmed or deleted flow, see flow/probe.h; 0 for a half-open flow */
 	};
 	union {
-		__u64 client_hop;     /* the key of the next hop to the client in client_hops, see output/next_hop.h */
-		struct tunnel tunnel; /* MODE_DSR */
+		__u64 client_hop;     /* the key under which the map "client_hops" caches the next hop to the client, see output/next_hop.h */
+		struct tunnel tunnel; /* used only with MODE_DSR */
 	};
 	union {
-		__u64 recent_totals; /* confirmed: packets and bytes not yet moved to the map "totals", see flow/totals.h; half open: the upper 32 bits hold first_sequence() of mode/proxy_protocol.h */
+		__u64 recent_totals; /* for a confirmed flow: packet and byte counts not yet moved to the map "totals" (flow/totals.h); for a half-open flow: the upper 32 bits hold the sequence number of the client's first byte */
 		__u32 syn_time;	     /* FLOW_SYN_SENT: when the SYN passed, in microseconds; 0: not measured */
 		__u32 handshake;     /* FLOW_SYN_RECEIVED: microseconds from the SYN to the SYN-ACK; 0: not measured */
 	};
-	__be16 source_port; /* MODE_FULL_NAT: the translated client_port; else 0 */
-	__u8 source;	    /* MODE_FULL_NAT: the index in the map sources, or SOURCE_VIP; MODE_DSR: see mode/dsr.h; else 0 */
+	__be16 source_port; /* MODE_FULL_NAT: the port that replaces client_port; 0 in other modes */
+	__u8 source;	    /* MODE_FULL_NAT: the translated source address, as an index in the map "sources" or SOURCE_VIP; MODE_DSR: always SOURCE_VIP; otherwise 0 */
 	__u8 mode;	    /* enum flow_mode */
 	__u16 hop_checked;  /* when client_hop was looked up, in units of 32 jiffies */
-	__u8 answered;	    /* half open: ANSWERED_* bits; confirmed with a PROXY header: see mode/proxy_guard.h */
-	__u8 scales;	    /* MODE_SPLICED: the TCP window scales, never 0, see mode/splice.h; else 0 */
+	__u8 answered;	    /* ANSWERED_* bits while the flow is half open; GUARD_* bits (mode/proxy_guard.h) once a flow with a PROXY header is confirmed */
+	__u8 scales;	    /* the TCP window scales of a MODE_SPLICED flow, encoded so that they are never 0 (mode/splice.h); 0 for other flows */
 };
 WEIR_ASSERT_SIZE(struct flow, 64);
 
-/* Bits of flow.answered. With any of them, a handshake that times out does not count against the target. */
+/* Bits of flow.answered. If any of these bits is set, a handshake timeout is not counted as a failure of the target. */
 #define ANSWERED_UNPROVEN 1 /* a reply failed the reverse path check: it did not arrive on the interface that leads to the target */
-#define ANSWERED_DIRECT 2   /* a packet from the target belonged to a direct connection from the same client port */
-#define ANSWERED_RESET 4    /* the client has reset an earlier connection that used the same source port, see mode/full_nat.h */
+#define ANSWERED_DIRECT 2   /* a packet from the target belonged to another connection from the same client port, which bypasses the VIP */
+#define ANSWERED_RESET 4    /* the target still had an old connection on this source port, and the client has reset that connection; see mode/full_nat.h */
 #define ANSWERED_HEADER 8   /* the handshake is complete, and the PROXY header was sent */
-#define ANSWERED_REFUSED 16 /* the target has refused the SYN, so its retransmission goes to another target */
-#define ANSWERED_DELIVERED 32 /* the target has acknowledged the PROXY header of a spliced flow, but not yet the buffered bytes */
+#define ANSWERED_REFUSED 16 /* the target has refused the SYN, so a retransmitted SYN goes to another target */
+#define ANSWERED_DELIVERED 32 /* MODE_SPLICED: the target has acknowledged the PROXY header, but not yet the client's buffered bytes */
 
 /* Bits of flow.probes. */
-#define PROBES_LEFT 3	    /* mask: the number of endpoint probes that may still be sent */
+#define PROBES_LEFT 3	    /* a mask for the number of keepalive probes that may still be sent */
 #define PROBE_INHERITED 128 /* the flow was taken over from a peer */
 
-/* The full addresses of a flow that has an IPv6 address. They take the cache line after its record. */
+/* The full addresses of a flow that has an IPv6 address. They are stored in the cache line after the flow's record. */
 struct flow_addresses {
-	__u64 none; /* always 0, so that this line looks like a free record */
+	__u64 none; /* always 0, so that a lookup treats this cache line as a free record */
 	__be32 client[4];
 	__be32 vip[4];
 	__be32 target[4];
@@ -157,10 +157,10 @@ WEIR_ASSERT_SIZE(struct flow_addresses, 64);
  * always in the same page, which saves a TLB miss.
  */
 struct flow_bucket {
-	__u16 tag[FLOW_WAYS];	    /* bits of the hash of the client's address and port; 0: the way is free */
-	__u16 lru_clock;	    /* the highest lru_stamp so far */
-	__u8 inserts;		    /* counts insertions */
-	__u8 overflowed;	    /* not 0: some flows did not fit here, and are in the next bucket */
+	__u16 tag[FLOW_WAYS];	    /* for each record, 16 bits of the hash of the client's address and port; 0: the position is free */
+	__u16 lru_clock;	    /* the highest value in lru_stamp so far */
+	__u8 inserts;		    /* incremented by each insertion, so that lock-free readers can detect one */
+	__u8 overflowed;	    /* nonzero if some flows did not fit into this bucket and were stored in the next bucket */
 	__u16 lru_stamp[FLOW_WAYS]; /* the record with the lowest stamp is evicted first, see flow/eviction.h */
 	struct bpf_spin_lock lock;
 	struct flow flows[FLOW_WAYS];
@@ -193,20 +193,20 @@ WEIR_ASSERT_SIZE(struct check_key, 4);
 struct check {
 	__be32 vip[4];
 	__be32 target[4];
-	__be32 client[4]; /* only if VIP and target differ in family: this host's address in the VIP's family */
+	__be32 client[4]; /* this host's address in the VIP's address family; set only if the target has the other family */
 	struct tunnel tunnel;
 	__u32 family; /* the VIP's address family */
 	/* The data path writes the remaining fields. */
 	__be32 source[4]; /* the source address of the check's socket */
 	__be32 sequence;  /* the sequence number of the check's SYN */
 	__u16 has_begun;  /* the SYN has been sent */
-	__u16 has_ended;  /* another connection has reused the port */
+	__u16 has_ended;  /* the health check is over, because another connection has reused its local port */
 };
 WEIR_ASSERT_SIZE(struct check, 80);
 
 /*
- * Identifies a fragmented datagram. Only its first fragment has ports, so they are stored under this key for the later
- * fragments.
+ * Identifies a fragmented datagram. Only the first fragment contains the ports, so the ports are stored under this key
+ * for the later fragments.
  */
 struct fragment_key {
 	__be32 source[4];

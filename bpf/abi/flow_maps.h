@@ -12,8 +12,9 @@
 #define WEIR_GROUPS 32768
 
 /*
- * The flow table, see flow/table.h. Writer: data path; the node changes it through commands. It is never memory-mapped,
- * but BPF_F_MMAPABLE aligns it to a page, so that no record straddles two cache lines.
+ * The flow table, see flow/table.h. Writer: data path; user space changes it only through commands (struct flow_order).
+ * The map is never memory-mapped. BPF_F_MMAPABLE is set only to align the map to a page, so that no record straddles
+ * two cache lines.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
@@ -24,8 +25,9 @@ struct {
 } flows SEC(".maps");
 
 /*
- * Holds the index of source ports, see flow/port_index.h. The node creates the index only when a listener needs source
- * NAT, so a node without one spends no memory on it. Writer: the node for this outer map, the data path for the index.
+ * An outer map that holds the index of source ports, see flow/port_index.h. User space creates the index only when a
+ * listener needs source NAT, which saves memory on other hosts. Writers: user space for this outer map, and the data
+ * path for the index.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY_OF_MAPS);
@@ -42,7 +44,7 @@ struct {
 		});
 } port_index SEC(".maps");
 
-/* The source addresses, which flows, listeners and targets refer to by index. Writer: the node. */
+/* The source addresses for NAT and tunnels. Flows, listeners and targets refer to them by index. Writer: user space. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, SOURCE_VIP + 1);
@@ -59,7 +61,7 @@ struct {
 	__type(value, struct flow_totals);
 } totals SEC(".maps");
 
-/* Writer: data path. */
+/* The state of the expiry timer. Writer: data path. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, 1);
@@ -67,7 +69,10 @@ struct {
 	__type(value, struct expiry);
 } expiry_state SEC(".maps");
 
-/* The connections that bypass the VIP (flow/direct.h), keyed by the target's packets. Writer: data path. */
+/*
+ * The connections that bypass the VIP (flow/direct.h). The key has the addresses and ports of the target's replies.
+ * Writer: data path.
+ */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
 	__uint(max_entries, 16384);
@@ -75,7 +80,10 @@ struct {
 	__type(value, struct direct_connection);
 } direct_connections SEC(".maps");
 
-/* The connections of health checks for MODE_DSR. Writers: the node, then the data path. */
+/*
+ * The connections of health checks for direct server return. User space creates each element, and the data path updates
+ * it.
+ */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
 	__uint(max_entries, 4096);
@@ -83,7 +91,7 @@ struct {
 	__type(value, struct check);
 } checks SEC(".maps");
 
-/* Writer: data path. */
+/* The ports of each fragmented datagram, copied from its first fragment. Writer: data path. */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
 	__uint(max_entries, 16384);
@@ -91,7 +99,9 @@ struct {
 	__type(value, struct fragment);
 } fragments SEC(".maps");
 
-/* The state of the fragment queue. Writers: the node for the field "interface", the data path for the rest. */
+/*
+ * The state of the fragment queue. User space writes the field "interface", and the data path writes the other fields.
+ */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, 1);
@@ -99,7 +109,7 @@ struct {
 	__type(value, struct waiting_line);
 } waiting_lines SEC(".maps");
 
-/* Holds weir_hello once there are SNI routes. Writer: the node. */
+/* Holds the program weir_hello for tail calls, once an SNI route is configured. Writer: user space. */
 struct {
 	__uint(type, BPF_MAP_TYPE_PROG_ARRAY);
 	__uint(max_entries, 1);
@@ -107,7 +117,10 @@ struct {
 	__type(value, __u32);
 } hello_program SEC(".maps");
 
-/* The global state of delayed binding. Writers: the node for "key" and "interface", the data path for the rest. */
+/*
+ * The global state of SNI routing. User space writes the fields "key" and "interface", and the data path writes the
+ * others.
+ */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, 1);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The maps that only weir_hello uses. They take 80 MB, so they are created with the first SNI route. Writer: data path.
+ * The maps that only the program weir_hello uses. They take 80 MB, so they are not created until an SNI route is
+ * configured. Writer: data path.
  */
 #ifndef WEIR_ABI_HELLO_MAPS_H
 #define WEIR_ABI_HELLO_MAPS_H
@@ -16,7 +17,7 @@ struct {
 	__type(value, struct hello_set);
 } hello_sets SEC(".maps");
 
-/* The connections that wait for a target, indexed by set and way. */
+/* The connections that wait for a target. Each set of the table takes HELLO_WAYS consecutive elements. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, (HELLO_SETS * HELLO_WAYS));
@@ -24,7 +25,7 @@ struct {
 	__type(value, struct hello);
 } hellos SEC(".maps");
 
-/* The SNI route of each flow, by flow id, see sni/route_mark.h. The node sets the size. */
+/* The SNI route of each flow, by flow id, see sni/route_mark.h. User space sets the map's size. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, WEIR_CONNECTIONS);

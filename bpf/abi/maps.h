@@ -28,7 +28,7 @@ struct {
 	__type(value, struct client_hop);
 } client_hops SEC(".maps");
 
-/* The engine's thread clears an element when it gives an unused index to a new target. */
+/* The counters of each target. User space clears an element when it assigns that index to a new target. */
 struct {
 	__uint(type, BPF_MAP_TYPE_PERCPU_ARRAY);
 	__uint(max_entries, WEIR_TARGETS);
@@ -50,7 +50,10 @@ struct {
 	__type(value, struct answer);
 } answers SEC(".maps");
 
-/* Connections and traffic by proxy and target. Writer: data path; the node removes idle elements whose proxy or target is gone. */
+/*
+ * Connection and traffic counts for each pair of proxy and target. Writer: data path; user space deletes an idle
+ * element once its proxy or target has been removed.
+ */
 struct {
 	__uint(type, BPF_MAP_TYPE_PERCPU_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);
@@ -59,7 +62,10 @@ struct {
 	__type(value, struct connection_counts);
 } connections SEC(".maps");
 
-/* All zeros: the initial value for the map connections, which is too large for the stack. It is never written. */
+/*
+ * One all-zero element, which is never written. It is the initial value for the map "connections", and is too large to
+ * build on the stack.
+ */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, 1);
@@ -67,7 +73,10 @@ struct {
 	__type(value, struct connection_counts);
 } zero_counts SEC(".maps");
 
-/* The outcomes of reading hellos, by proxy. Writer: data path; the node removes the elements of removed proxies. */
+/*
+ * Counts the results of parsing TLS ClientHellos, by proxy. Writer: data path; user space deletes the elements of
+ * removed proxies.
+ */
 struct {
 	__uint(type, BPF_MAP_TYPE_PERCPU_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);
@@ -76,7 +85,7 @@ struct {
 	__type(value, struct hello_counts);
 } hello_counts SEC(".maps");
 
-/* The load of each target, by target index. Writers: the data path for the counts, the node for the limits. */
+/* The load of each target, by target index. The data path writes the counts, and user space writes the limits. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(map_flags, BPF_F_MMAPABLE);
@@ -85,7 +94,7 @@ struct {
 	__type(value, struct load);
 } loads SEC(".maps");
 
-/* How many flows each group has opened by round robin, see select/pool.h. Writer: data path. */
+/* The round robin counter of each target group, see select/pool.h. Writer: data path. */
 #define TURNS 65536
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
@@ -95,8 +104,8 @@ struct {
 } turns SEC(".maps");
 
 /*
- * The table that binds clients to servers. Writers: data path; the node adds the entries of peers, and removes expired
- * entries.
+ * The session persistence table, which binds clients to servers. Writer: data path; user space also adds the entries
+ * that peers replicate, and removes expired entries.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
@@ -139,7 +148,7 @@ struct {
 	__type(value, __u64);
 } target_limits SEC(".maps");
 
-/* Writer: data path. */
+/* The number of flows that are replicated from peers. Writer: data path. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, 1);
@@ -147,7 +156,7 @@ struct {
 	__type(value, struct shadow_state);
 } shadow_state SEC(".maps");
 
-/* The peers that own shadows, by owner number. Writer: the node. */
+/* The peers whose flows this node replicates, indexed by flow.owner. Writer: user space. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, SHADOW_OWNERS);
@@ -156,8 +165,8 @@ struct {
 } shadow_owners SEC(".maps");
 
 /*
- * The commands for the next run of weir_order. The map is small, so that a run delays packets only briefly. Writer: the
- * node.
+ * The commands for the next run of the program weir_order. The map is small, so that a run delays packets only briefly.
+ * Writer: user space.
  */
 #define FLOW_ORDERS 128
 struct {
@@ -169,8 +178,8 @@ struct {
 } flow_orders SEC(".maps");
 
 /*
- * The scratch memory of weir_order. It cannot use the per-CPU scratch map, because a packet may interrupt it and
- * overwrite that.
+ * The scratch memory of the program weir_order. The program cannot use the per-CPU scratch map, because a packet may
+ * interrupt the program and overwrite that map.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
@@ -179,7 +188,7 @@ struct {
 	__type(value, struct scratch);
 } order_scratch SEC(".maps");
 
-/* Events for the node. A wakeup would add 765 ns to a packet, so the node polls every few milliseconds. */
+/* Flow events for user space, which polls every few milliseconds. Waking the reader would add 765 ns to a packet. */
 struct {
 	__uint(type, BPF_MAP_TYPE_RINGBUF);
 	__uint(max_entries, 4194304);

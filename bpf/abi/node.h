@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The host's interfaces, the settings, the events for the node, and the state of expiry. See abi.h for the layout
+ * The structs for the host's interfaces, the settings, the flow events and the expiry timer. See abi.h for the layout
  * rules.
  */
 #ifndef WEIR_ABI_NODE_H
@@ -12,37 +12,37 @@
 /* clang-format off */
 
 enum link_flag {
-	LINK_REDIRECT = 1, /* accepts frames that XDP redirects */
-	LINK_SCATTERED = 2, /* also accepts frames in several buffers */
-	LINK_STACKED = 4, /* receives its packets through other interfaces: a VLAN device, a bridge or a bond */
+	LINK_REDIRECT = 1, /* the interface accepts frames that XDP redirects */
+	LINK_SCATTERED = 2, /* the interface also accepts multi-buffer XDP frames */
+	LINK_STACKED = 4, /* the interface is a VLAN device, a bridge or a bond, and so receives its packets through other interfaces */
 	LINK_UNTAGS = 8, /* the NIC strips VLAN tags before XDP runs, and there are VLAN devices on this interface or its bond */
-	LINK_OURS = 16, /* runs one of our XDP programs */
-	LINK_TRANSLATES = 32, /* weir_egress translates the replies that the stack sends through it */
-	LINK_STANDBY = 64, /* an inactive member of a bond; the active member also receives the frames that a switch floods */
+	LINK_OURS = 16, /* one of our XDP programs is attached to the interface */
+	LINK_TRANSLATES = 32, /* the program weir_egress is attached, and translates the replies that the kernel sends through the interface */
+	LINK_STANDBY = 64, /* the interface is an inactive bond member; its frames can be ignored, because the active member gets flooded frames too */
 };
 
-/* An interface, by its index. */
+/* The properties of a network interface. The map's key is the interface index. */
 struct link {
 	__u32 flags;  /* enum link_flag */
-	__u32 master; /* the bond that it is a member of; 0: none */
+	__u32 master; /* the index of the bond that the interface is a member of; 0: none */
 };
 WEIR_ASSERT_SIZE(struct link, 8);
 
-/* An interface that has lost its listeners, and stays attached only for their connections. */
+/* An interface that no longer has listeners. Our programs stay attached to it only to serve existing connections. */
 struct retiring_link {
 	__u32 interface;
-	__u32 proxy; /* 0 in the entry that the data path looks up; the other entries remember the former proxies' IDs across a restart */
+	__u32 proxy; /* 0 in the entry that the data path looks up; further entries store the IDs of the interface's former proxies, so that they survive a restart */
 };
 WEIR_ASSERT_SIZE(struct retiring_link, 8);
 
 /*
- * A local MAC is a destination address that an interface accepts. Its key is the first six bytes of a frame, followed by the low 16
- * bits of the interface's index. An interface may have several, for example the virtual MACs of VRRP.
+ * A local MAC is a destination MAC that an interface accepts. An interface may have several, for example the virtual
+ * MACs of VRRP. The lookup key consists of the MAC, followed by the low 16 bits of the interface index.
  */
 #define LOCAL_MAC_MASK 0xffffffffffffULL
 #define LOCAL_MAC_SLOTS 16
 
-/* An address of this host itself. */
+/* An IP address of this host. */
 struct own_address {
 	__be32 address[4];
 	__u32 family;
@@ -58,7 +58,7 @@ struct server_mac {
 WEIR_ASSERT_SIZE(struct server_mac, 24);
 
 enum expiry_pause {
-	EXPIRY_PAUSE_SECONDS = 60, /* the longest pause, see settings.expiry_paused_until */
+	EXPIRY_PAUSE_SECONDS = 60, /* the longest time for which flow expiry can be paused, see settings.expiry_paused_until */
 };
 
 enum settings_flag {
@@ -68,57 +68,61 @@ enum settings_flag {
 	SETTINGS_LIMIT_TARGETS = 8, /* limit the new connections to each target */
 	SETTINGS_PROVEN_SOURCES = 16, /* with LIMIT_SOURCES: only completed handshakes count against the limit */
 	SETTINGS_PROVEN_TARGETS = 32, /* with LIMIT_TARGETS: only completed handshakes count against the limit */
-	SETTINGS_KEYED = 64, /* select targets with hash_key */
+	SETTINGS_KEYED = 64, /* select targets with a keyed hash, using settings.hash_key */
 	SETTINGS_PROTECT = 128, /* drop clients' packets that go straight to targets, see output/guard.h */
 	SETTINGS_LIMIT_CONNECTIONS = 256, /* some target has :max-connections */
 	SETTINGS_RETIRING = 512, /* the map retiring_links has entries */
 };
 
 /*
- * The global settings of the data path. The node updates them while packets are being forwarded. Times are in jiffies.
+ * The global settings of the data path. User space updates them while packets are being forwarded. Times are in
+ * jiffies.
  */
 struct settings {
 	__u32 generation; /* raised when links, routes or neighbours change, which invalidates cached hops */
 	__u32 flags;	  /* enum settings_flag */
 	__u32 hz;	  /* jiffies in a second */
 	__u32 buckets;	  /* the number of buckets in the flow table */
-	__u64 table_key;  /* the secret of the flow table's hash; it lives as long as the table */
-	__u32 special_interfaces;  /* bit n: an interface with index n modulo 32 strips tags or is in a bond */
+	__u64 table_key;  /* the secret key of the flow table's hash; it never changes while the table exists */
+	__u32 special_interfaces;  /* bit n is set if some interface with index % 32 == n strips VLAN tags or is a bond member */
 	__u32 seed;	  /* the seed of the hash that selects targets; the same on all nodes of a cluster */
 	__u32 established_timeout;
 	__u32 udp_timeout;
 	__u32 syn_timeout;
 	__u32 closing_timeout;
-	__u32 max_flows;	  /* the limit for this node's flows, and separately for shadows */
-	__u32 high_watermark;	  /* with this many flows, no more UDP flows are confirmed; with this many TCP flows, a client's RST is trusted */
+	__u32 max_flows;	  /* the limit for this node's own flows; the same limit applies separately to flows replicated from peers */
+	__u32 high_watermark;	  /* once the table has this many flows, no more UDP flows are confirmed; once it has this many TCP flows, a client's RST expires its flow early */
 	__u32 trace_until;   /* packets are traced until this time, see trace.h; 0: tracing is off */
-	__u32 replicates;    /* not 0: this node sends its flows to peers, which need EVENT_CLOSE_FLAGS */
-	__u32 no_vips[4]; /* a filter: bit n is set if no current or former VIP or source address has bytes that XOR to n modulo 128 */
+	__u32 replicates;    /* nonzero if this node replicates its flows to peers; FINs and RSTs are then reported as EVENT_CLOSE_FLAGS */
+	__u32 no_vips[4]; /* a 128-bit filter, indexed by the XOR of an address's bytes; a set bit means that the address has never been a VIP or a NAT source address */
 	__u32 source_rate; /* with SETTINGS_LIMIT_SOURCES: a client's new connections per second */
 	__u32 source_burst; /* the size of a client's token bucket */
 	__u32 target_rate; /* with SETTINGS_LIMIT_TARGETS: a target's new connections per second */
 	__u32 target_burst;
-	__u32 expiry_paused_until;	  /* expiry pauses until this time, while flows are copied to other maps; 0: no pause */
-	__u32 port_sets;  /* the size of the index of source ports; 0: there is none */
-	__u64 ranges;	  /* bit n: a listener's port range overlaps the ports 1024 n to 1024 n + 1023 */
-	__u64 hash_key[2]; /* with SETTINGS_KEYED: a secret, the same on all nodes of a cluster */
+	__u32 expiry_paused_until;	  /* no flows expire until this time, because they are being copied to other maps; 0: expiry is not paused */
+	__u32 port_sets;  /* the number of sets in the index of source ports; 0: there is no index */
+	__u64 ranges;	  /* bit n is set if some listener's port range overlaps the ports from 1024 * n to 1024 * n + 1023 */
+	__u64 hash_key[2]; /* with SETTINGS_KEYED: the secret key for target selection, the same on all nodes of a cluster */
 	__u64 namespace;  /* the cookie of the node's network namespace */
-	__u32 ports_first; /* the first source port; the range wraps from 65535 to 1024 */
+	__u32 ports_first; /* the first port of the range for source NAT; the range wraps from 65535 to 1024 */
 	__u32 ports_count;
-	__u32 port_share;  /* this node uses the ports with port % port_shares == port_share */
+	__u32 port_share;  /* this node uses only the source ports for which port % port_shares == port_share */
 	__u32 port_shares;
-	__u32 route_interface; /* used in route lookups instead of an interface that has forwarding off, see output/next_hop.h; 0: none */
+	__u32 route_interface; /* a dummy interface with forwarding enabled, for route lookups when the real interface has it disabled (output/next_hop.h); 0: none */
 	__u32 proxy_options;   /* not 0: the map "proxy_options" has elements */
 	__u32 tcp_retention; /* an idle flow is kept at least this long, while the table has spare capacity */
 	__u32 udp_retention;
-	__u64 local_macs[LOCAL_MAC_SLOTS]; /* caches one element of the map local_macs for each interface, by its index modulo 16 */
+	__u64 local_macs[LOCAL_MAC_SLOTS]; /* a cache for the map "local_macs" with one MAC per interface, indexed by the interface index modulo 16 */
 };
 WEIR_ASSERT_SIZE(struct settings, 296);
 
-/* The veth pair in which fragments wait for the first one of their datagram, see output/fragment_queue.h. */
+/*
+ * The state of the queue in which IP fragments wait for their datagram's first fragment. The queue is a veth pair, see
+ * output/fragment_queue.h.
+ */
 struct waiting_line {
-	__u32 interface; /* the end that fragments are sent to; 0: there is no queue */
-	__u32 fragments; /* the number of queued packets, including segments that wait for a PROXY header; the node resets it when it creates the veth pair */
+	__u32 interface; /* the veth interface that fragments are sent to; 0: there is no queue */
+	__u32 fragments; /* the number of queued packets, including TCP segments that wait for a PROXY header; user space resets it when it creates the veth pair */
 	__u32 seen;	 /* when a fragment was last queued */
 };
 WEIR_ASSERT_SIZE(struct waiting_line, 12);
@@ -126,8 +130,8 @@ WEIR_ASSERT_SIZE(struct waiting_line, 12);
 enum event_type {
 	EVENT_OPENED = 1,
 	EVENT_CLOSED = 2,
-	EVENT_CLOSE_FLAGS = 3, /* a FIN or an RST has passed, or an RST was undone */
-	EVENT_PROBE_DUE = 4,   /* requests an endpoint probe, see flow/probe.h; written even without SETTINGS_EVENTS */
+	EVENT_CLOSE_FLAGS = 3, /* a FIN or an RST was seen, or later traffic has cleared FLOW_RESET */
+	EVENT_PROBE_DUE = 4,   /* asks user space to send keepalive probes, see flow/probe.h; this event is written even without SETTINGS_EVENTS */
 };
 
 /* Reports a change of a flow. The addresses are those that the client sees, and the target is given by its index. */
@@ -142,13 +146,13 @@ struct event {
 	__u32 target;
 	__u32 proxy;
 	__u32 duration;	 /* jiffies from the confirmation to the last packet */
-	__u32 idle;	 /* jiffies from the last packet to the report, which expiry may send much later */
-	__u32 handshake; /* microseconds from the SYN to the SYN-ACK; 0: not known, or not EVENT_OPENED */
+	__u32 idle;	 /* jiffies from the last packet to this event; a flow that times out is reported long after its last packet */
+	__u32 handshake; /* EVENT_OPENED: microseconds from the SYN to the SYN-ACK, or 0 if unknown; 0 for other events */
 	__u8 type;	 /* enum event_type */
 	__u8 protocol;
 	__u8 family;
 	__u8 flags; /* enum flow_flag */
-	__u32 offset; /* the sequence offset of a spliced flow, else 0 */
+	__u32 offset; /* flow.sequence_offset for a MODE_SPLICED flow; otherwise 0 */
 	__u8 scales;  /* scales, mode and source_port are as in struct flow */
 	__u8 mode;
 	__be16 source_port;
@@ -157,19 +161,19 @@ struct event {
 };
 WEIR_ASSERT_SIZE(struct event, 128);
 
-/* The state of the timer that walks the flow table, a slice at a time. */
+/* The state of the expiry timer. The timer scans the flow table, a few buckets (a "slice") per run. */
 struct expiry {
 	struct bpf_timer timer;
-	__s64 flows;	 /* records of this node's own flows, from their confirmation until they are freed */
-	__s64 datagrams; /* how many of these flows could have a forged client address, see is_forgeable() */
+	__s64 flows;	 /* the number of this node's own flows, each counted from its confirmation until its record is freed */
+	__s64 datagrams; /* how many of the flows in "flows" could have a forged client address, see is_forgeable() */
 	__u64 expired;	 /* flows that were freed since the map was created */
 	__u64 slices;	 /* how often the timer has fired */
-	__u64 rounds;	 /* how often the whole table was walked */
-	__u32 half_open; /* the half-open flows and guests that the last complete walk found */
-	__u32 counting;	 /* the half-open flows and guests that the current walk has found so far */
-	__u32 cursor;	 /* the next bucket */
-	__u32 jiffies;	 /* when the last slice ran; user space cannot read jiffies itself */
-	__s64 unmarked;	 /* after ORDER_PROBE_ALL: the number of buckets whose idle TCP flows are not yet marked for endpoint probes */
+	__u64 rounds;	 /* how often the whole table has been scanned */
+	__u32 half_open; /* the number of unconfirmed flows that the last complete scan found */
+	__u32 counting;	 /* the number of unconfirmed flows that the current scan has found so far */
+	__u32 cursor;	 /* the next bucket to scan */
+	__u32 jiffies;	 /* the time of the timer's last run; user space uses it as a clock, because it cannot read jiffies */
+	__s64 unmarked;	 /* the number of buckets in which ORDER_PROBE_ALL has yet to schedule keepalive probes for idle TCP flows */
 };
 WEIR_ASSERT_SIZE(struct expiry, 80);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The owners of shadows, and the commands ("orders") with which the node changes single flows. See abi.h for the layout
- * rules.
+ * The commands ("orders") with which user space changes single flows, and the structs for shadows. A shadow is the
+ * replica of a flow that a peer owns. See abi.h for the layout rules.
  */
 #ifndef WEIR_ABI_ORDER_H
 #define WEIR_ABI_ORDER_H
@@ -13,43 +13,46 @@
 
 #define SHADOW_OWNERS 256
 
-/* The peer that an owner number identifies. It is written before the peer's first shadow, and survives restarts. */
+/*
+ * Identifies a peer whose flows this node replicates. The element is written before the peer's first flow is stored,
+ * and survives restarts.
+ */
 struct shadow_owner {
 	__u64 table;   /* the id that the peer reports for its flow table; 0: not known */
-	__u8 name[64]; /* padded with zeros; empty if the number is free */
+	__u8 name[64]; /* the peer's name, padded with zeros; empty if this element is unused */
 };
 WEIR_ASSERT_SIZE(struct shadow_owner, 72);
 
-/* The number of shadows, in total and by owner. The counts are always exact. */
+/* The exact number of shadows (flows replicated from peers), in total and for each peer. */
 struct shadow_state {
 	__s64 all;
 	__s64 owned[SHADOW_OWNERS];
-	__u32 jiffies; /* when weir_order ran last; user space cannot read jiffies itself */
+	__u32 jiffies; /* the time of the last run of weir_order; user space uses it as a clock, because it cannot read jiffies */
 	__u32 pad;
 };
 WEIR_ASSERT_SIZE(struct shadow_state, 2064);
 
 enum order_work {
 	ORDER_NOTHING = 0, /* ends the list of commands */
-	ORDER_PUT = 1,	   /* stores a peer's flow as a shadow */
-	ORDER_REMOVE = 2,  /* removes a shadow whose flow has ended */
-	ORDER_CLAIM = 3,   /* makes the shadow of a dead owner this node's own flow */
-	ORDER_TURN = 4,    /* transfers a shadow to another peer that also forwards the flow */
+	ORDER_PUT = 1,	   /* stores a replica of a peer's flow (FLOW_SHADOWED) */
+	ORDER_REMOVE = 2,  /* removes the replica of a peer's flow that has ended */
+	ORDER_CLAIM = 3,   /* turns the replica of a dead peer's flow into this node's own flow */
+	ORDER_TURN = 4,    /* changes a replicated flow's owner to another peer that also forwards the flow */
 	ORDER_END = 5,	   /* ends one of this node's flows at an operator's request */
-	ORDER_ADOPT = 6,   /* inserts a flow from the table of the pre-upgrade data path */
-	ORDER_PROBE_ALL = 7, /* applies to no single flow: requests endpoint probes for all idle TCP flows of this node, see flow/probe.h */
+	ORDER_ADOPT = 6,   /* during an upgrade, inserts a flow that was copied from the old flow table */
+	ORDER_PROBE_ALL = 7, /* schedules keepalive probes for all idle TCP flows of this node, see flow/probe.h; the command's flow is ignored */
 };
 
 enum order_result {
-	ORDER_ABSENT = 0,  /* this owner has no such flow */
+	ORDER_ABSENT = 0,  /* the table has no such flow with the command's owner */
 	ORDER_DONE = 1,
-	ORDER_KEPT = 2,    /* this node already owns the flow; after ORDER_CLAIM the shadow is removed */
-	ORDER_REFUSED = 3, /* the table has no space for the flow; after ORDER_CLAIM it stays a shadow */
-	ORDER_UNKNOWN = 4, /* this node has no such target: the shadow is stored, but cannot be claimed */
-	ORDER_OUTDATED = 5, /* not stored, because another peer owns a newer connection from the same client port */
+	ORDER_KEPT = 2,    /* this node already owns the flow; ORDER_CLAIM then removes the replica */
+	ORDER_REFUSED = 3, /* the table has no space for the flow; ORDER_CLAIM then leaves the replica in place */
+	ORDER_UNKNOWN = 4, /* this node does not have the flow's target, so the replica is stored but cannot be taken over */
+	ORDER_OUTDATED = 5, /* the flow was not stored, because another peer owns a newer connection from the same client port */
 };
 
-/* A command for one flow, which weir_order executes. */
+/* A command from user space that changes one flow. The program weir_order executes it. */
 struct flow_order {
 	__be32 client[4];
 	__be32 vip[4];
@@ -65,24 +68,24 @@ struct flow_order {
 	__u8 proxy[3];
 	__u8 work;     /* enum order_work */
 	__u8 result;   /* enum order_result, written by the program */
-	__u8 heir;     /* the new owner for ORDER_TURN */
+	__u8 heir;     /* for ORDER_TURN: the peer that becomes the flow's owner */
 	__u8 scales;   /* scales, source_port, source and mode are as in struct flow */
 	__be16 source_port;
 	__u8 source;
 	__u8 mode;
 	/* The remaining fields are for ORDER_ADOPT, unless noted otherwise. */
 	__u8 state;
-	__u8 flags;    /* as in struct flow; other commands use only FLOW_CLOSE_FLAGS, and ORDER_REMOVE also FLOW_DELETED */
+	__u8 flags;    /* enum flow_flag; commands other than ORDER_ADOPT use only FLOW_CLOSE_FLAGS, except that ORDER_REMOVE also uses FLOW_DELETED */
 	__u8 answered;
 	__u8 pad;
 	__u32 index;   /* the target's index */
 	union {
-		__u32 acknowledgment;  /* as in struct flow */
-		__u32 sequence_offset; /* used by all commands, if scales is not 0 */
+		__u32 acknowledgment;  /* the value of flow.acknowledgment */
+		__u32 sequence_offset; /* the value of flow.sequence_offset; used by all commands, but only if "scales" is not 0 */
 	};
-	__u32 first_sequence; /* only for a half-open flow, see mode/proxy_protocol.h */
-	struct tunnel tunnel; /* used by all commands, as in struct flow */
-	__u64 packets[2]; /* as in struct flow_totals */
+	__u32 first_sequence; /* for a half-open flow: the sequence number of the client's first byte, see mode/proxy_protocol.h */
+	struct tunnel tunnel; /* the value of flow.tunnel; used by all commands */
+	__u64 packets[2]; /* indexed by enum direction */
 	__u64 bytes[2];
 };
 WEIR_ASSERT_SIZE(struct flow_order, 128);

@@ -10,20 +10,23 @@
 
 /* clang-format off */
 
-/* The connections of a target over all proxies and CPUs, see select/load.h. Each target has a cache line. */
+/*
+ * The connection counts of one target, summed over all proxies and CPUs; see select/load.h. The struct fills a cache
+ * line.
+ */
 struct load {
 	__s32 active;	  /* open connections, see is_open() in flow/state.h */
-	__u32 limit;	  /* :max-connections; 0: none. The node writes it */
+	__u32 limit;	  /* the target's :max-connections, written by user space; 0: no limit */
 	__u32 second;	  /* the time of the last SYN, in seconds */
-	__s32 pending[2]; /* incomplete handshakes that began in the second of the last SYN, and in the second before */
+	__s32 pending[2]; /* incomplete handshakes: [0] counts those that began during "second", and [1] those that began one second earlier */
 	__u32 pad[11];
 };
 WEIR_ASSERT_SIZE(struct load, 64);
 
-/* A prefix of :allow or :deny. The map's value is nonzero for :allow. */
+/* The key for an address prefix in an :allow or :deny list. The map's value is nonzero for :allow. */
 struct access_key {
 	__u32 prefix_length; /* ACCESS_BITS + the length of the address prefix */
-	__u32 list[2];	     /* identifies the list, as service.access_list does */
+	__u32 list[2];	     /* identifies the list; equal to service.access_list */
 	__u32 family;
 	__be32 client[4];
 };
@@ -31,11 +34,11 @@ WEIR_ASSERT_SIZE(struct access_key, 32);
 
 #define ACCESS_BITS 96
 
-/* The proxy options that existing flows need. A flow looks them up by its proxy's ID. */
+/* The options of a proxy that apply to its existing flows. They are looked up by the proxy ID in the flow. */
 struct proxy_options {
-	__u32 established_timeout_sec; /* for both timeouts, 0 means that the global one applies */
+	__u32 established_timeout_sec; /* in this field and the next, 0 selects the global timeout */
 	__u32 udp_timeout_sec;
-	__u32 persistence_group;       /* a hash of the group's name, so it is equal on all nodes */
+	__u32 persistence_group;       /* a hash of the persistence group's name, so that the value is the same on all nodes */
 	__u32 persistence_timeout_sec; /* 0: the proxy does not use the persistence table */
 	__u16 persistence_prefix[2];   /* the prefix lengths for IPv4 and IPv6 clients */
 };
@@ -52,9 +55,9 @@ WEIR_ASSERT_SIZE(struct persistence_key, 24);
 /* The server that a client is bound to, see select/persistence.h. */
 struct persistence {
 	__be32 address[4];
-	__be16 port;   /* the port of the client's latest target on that server */
-	__u16 family;  /* 0: an operator has cleared the entry */
-	__u32 since;   /* when the client's latest connection began, or when it was cleared */
+	__be16 port;   /* the server's port that the client's latest connection used */
+	__u16 family;  /* the server's address family; 0: an operator has cleared the entry */
+	__u32 since;   /* when the client's latest connection began, or when an operator cleared the entry */
 	__u32 expires;
 	__u32 changed; /* the time of the last change on this node, used for replication */
 };
@@ -70,7 +73,10 @@ WEIR_ASSERT_SIZE(struct first_choice, 8);
 
 #define SYN_WORDS 15
 
-/* A client's SYN as it arrived, see flow/retry.h. With the usual options it fills one cache line. */
+/*
+ * A copy of a client's SYN, kept so that it can be retried on another target; see flow/retry.h. A SYN with the usual
+ * options uses only the first cache line.
+ */
 struct saved_syn {
 	__u32 sum; /* a checksum of the other fields and the client's address */
 	__u32 interface;

@@ -25,27 +25,27 @@ struct packet {
 	__u8 flags;	       /* enum packet_flag */
 	__u8 tcp_flags;
 	__u8 ttl;	       /* the IPv4 TTL or the IPv6 hop limit */
-	__u8 egress;	       /* the kernel has routed the packet, so only replies are translated */
+	__u8 egress;	       /* true at the egress hook, where the kernel has already routed the packet and only replies are translated */
 	__u8 transport_length; /* the length of the transport header, if parse_any() has read it */
-	__u16 gso_size;	       /* with PACKET_GSO: the payload of each segment */
+	__u16 gso_size;	       /* with PACKET_GSO: the payload size of each segment */
 };
 WEIR_ASSERT_SIZE(struct packet, 64);
 
-/* The preferred position in the table for the flows of a client's address and port. */
+/* The preferred ("home") position in the flow table for the flows of one client address and port. */
 struct flow_home {
 	__u32 bucket;
 	__u16 tag;
-	__u16 way; /* the way that is tried first */
+	__u16 way; /* the position within the bucket that is tried first */
 };
 WEIR_ASSERT_SIZE(struct flow_home, 8);
 
-/* A flow outside the table: the key of a lookup, and then the copy of the record that was found. */
+/* A working copy of a flow. Before a lookup it holds the key, and afterwards a copy of the record that was found. */
 struct flow_entry {
 	struct flow flow;
-	struct flow_addresses addresses; /* the full addresses, for IPv4 too */
+	struct flow_addresses addresses; /* the full addresses; unlike in the table, they are filled in for IPv4 too */
 	struct flow_home home;
 	__s32 id;	 /* the likely id of the record; lookups try it first */
-	__u16 states;	 /* a bit for each enum flow_state in which the table may have a record of this client's port */
+	__u16 states;	 /* a bit mask of enum flow_state; a lookup can skip the states whose bits are clear, because this client has no such record */
 	__u16 direction; /* the enum direction of the packet that the key was built from */
 };
 WEIR_ASSERT_SIZE(struct flow_entry, 144);
@@ -54,14 +54,14 @@ WEIR_ASSERT_SIZE(struct flow_entry, 144);
 struct end_rewrite {
 	__be32 address[4];
 	__be16 port;
-	__u16 changes; /* 0: this end stays as it is, and the deltas are 0 */
+	__u16 changes; /* 0 if the address and port stay unchanged; both deltas are then 0 */
 	__u32 address_delta;
 	__u32 port_delta;
 	__u32 pad;
 };
 WEIR_ASSERT_SIZE(struct end_rewrite, 32);
 
-/* The rewrite of a flow's packets in one direction. */
+/* Describes how to rewrite a flow's packets in one direction. */
 struct rewrite {
 	struct end_rewrite source;
 	struct end_rewrite destination;
@@ -79,7 +79,7 @@ WEIR_ASSERT_SIZE(struct rewrite, 112);
 
 /* The packet that an ICMP error quotes. */
 struct quote {
-	struct flow_key key; /* reversed: the key that an answer to the quoted packet would have */
+	struct flow_key key; /* the quoted packet's addresses and ports, with source and destination swapped */
 	__u16 network;	     /* network and transport are the offsets of the quoted packet's headers */
 	__u16 transport;
 	__u32 pad;
@@ -89,11 +89,11 @@ WEIR_ASSERT_SIZE(struct quote, 48);
 /* The Maglev table of a new flow's group, and the flow's slot in that table. */
 struct choice {
 	struct group slice;
-	__u32 slot; /* relative to slice.offset */
+	__u32 slot; /* the slot's index within the table, counted from slice.offset */
 	__u32 group;
 	__u16 is_by_client; /* the slot was chosen by the client's address alone */
 	__u16 has_turn;	    /* round robin has chosen the slot, see select/pool.h */
-	__u32 client;	    /* if the client has no persistence entry yet, the key of its struct first_choice; else 0 */
+	__u32 client;	    /* the key of the client's struct first_choice if the client has no persistence entry yet; otherwise 0 */
 };
 WEIR_ASSERT_SIZE(struct choice, 24);
 
@@ -101,17 +101,17 @@ struct scratch {
 	struct packet packet;
 	struct flow_entry entry;
 	struct rewrite rewrite;
-	__u64 word;   /* the first word of the confirmed flow's record, as the lookup found it */
-	__s32 id;     /* of the confirmed flow that the packet belongs to; NO_FLOW: there is none */
+	__u64 word;   /* the first 8 bytes (client, state and flags) of the confirmed flow's record at the time of the lookup */
+	__s32 id;     /* the id of the packet's confirmed flow, or NO_FLOW */
 	union {
-		__u16 reason;	/* enum reason: why the packet is refused, now or if STEP_RESELECT fails */
-		__u16 obstacle; /* enum reason, with STEP_SEND: why the packet needs the kernel's help to leave */
+		__u16 reason;	/* enum reason: why the packet is refused; with STEP_RESELECT, the reason to use if no other target is found */
+		__u16 obstacle; /* enum reason, set with STEP_SEND: why the packet cannot be redirected straight to its next hop */
 	};
 	__u8 may_be_request;	  /* judging by its destination, the packet may come from a client */
 	__u8 may_be_reply;	  /* judging by its source port, the packet may come from a target */
-	struct service service;	  /* the listener that opens a flow */
+	struct service service;	  /* a copy of the listener for which a new flow is being opened */
 	struct choice choice;
-	struct flow_entry shadow; /* holds a peer's flow while "entry" is used for a second lookup */
+	struct flow_entry shadow; /* holds the replica of a peer's flow while the field "entry" is used for a second lookup */
 	struct quote quote;
 	struct port_choice ports;
 };

@@ -7,7 +7,10 @@
 
 /* clang-format off */
 
-/* A listener has either a VIP or an interface. The port comes last, so that a range of ports can be written as prefixes. */
+/*
+ * The key of a listener, which has either a VIP or an interface. The port comes last, so that an LPM trie can store a
+ * port range as a set of prefixes.
+ */
 struct service_key {
 	__be32 address[4];
 	__u32 interface; /* 0 for a VIP */
@@ -17,7 +20,9 @@ struct service_key {
 };
 WEIR_ASSERT_SIZE(struct service_key, 24);
 
-/* A prefix of ports. A listener's port range consists of at most 30 of them. */
+/*
+ * The LPM trie key for an aligned block of a listener's ports. Any port range can be split into at most 30 such blocks.
+ */
 struct range_key {
 	__u32 prefix_length; /* RANGE_BITS + the length of the port's prefix */
 	struct service_key listener;
@@ -27,12 +32,12 @@ WEIR_ASSERT_SIZE(struct range_key, 28);
 
 /* Bits of service.flags and route.flags. */
 enum service_flag {
-	SERVICE_ROUTES = 1,	/* has source routes */
+	SERVICE_ROUTES = 1,	/* the listener has routes that select a target group by the client's address */
 	SERVICE_PERSISTENT = 2, /* the client's address alone chooses the target */
-	SERVICE_PICK_UP = 4,	/* adopts connections mid-stream that began elsewhere; see SERVICE_HAS_VIP */
-	SERVICE_SAME_PORT = 8,	/* has several ports; a target without a port gets the one that the client asked for */
+	SERVICE_PICK_UP = 4,	/* the listener adopts mid-stream connections that began on another node; see SERVICE_HAS_VIP */
+	SERVICE_SAME_PORT = 8,	/* the listener has several ports; a target without its own port is reached on the client's destination port */
 	SERVICE_REJECT = 16,	/* :when-no-target :reject */
-	SERVICE_SNI = 32,	/* TCP, and has SNI routes */
+	SERVICE_SNI = 32,	/* the listener is for TCP and has SNI routes */
 	SERVICE_REJECT_UNNAMED = 64, /* :when-no-name :reject */
 	SERVICE_FULL_NAT = 128, /* :mode :full-nat */
 	SERVICE_HAIRPIN = 256,	/* :hairpin true */
@@ -60,16 +65,19 @@ struct service {
 	__u32 group;
 	__u32 flags; /* enum service_flag */
 	__u32 retries;
-	__u32 access_list[2];	/* with SERVICE_ACCESS: a hash of the prefixes */
+	__u32 access_list[2];	/* with SERVICE_ACCESS: identifies the :allow or :deny list by a hash of its prefixes */
 	struct proxy_options options;
-	__u32 hello_timeout_ms; /* with SERVICE_SNI; 0: the default */
+	__u32 hello_timeout_ms; /* with SERVICE_SNI: how long to wait for the ClientHello; 0: use the default */
 	__u16 source_counts[2]; /* the number of IPv4 and of IPv6 source addresses; 0: the data path chooses the address */
-	__u32 gue_port;		/* with SERVICE_TUNNEL; 0: IP in IP */
-	__u8 sources[2 * FAMILY_SOURCES]; /* :source-addresses as indices in the map sources, one half for each family */
+	__u32 gue_port;		/* with SERVICE_TUNNEL: the UDP port for GUE; 0: use IP in IP */
+	__u8 sources[2 * FAMILY_SOURCES]; /* the :source-addresses, as indices in the map "sources"; the first half is for IPv4, the second for IPv6 */
 };
 WEIR_ASSERT_SIZE(struct service, 88);
 
-/* The key of a source route. All proxies and both families share one trie, so scope is proxy * 2, plus 1 for IPv6. */
+/*
+ * The key of a route that selects a target group by the client's address. All proxies and both address families share
+ * one trie, so the key begins with a scope: proxy * 2, plus 1 for IPv6.
+ */
 struct route_key {
 	__u32 prefix_length; /* 32 bits of scope + the length of the source prefix */
 	__be32 scope;
@@ -79,7 +87,7 @@ WEIR_ASSERT_SIZE(struct route_key, 24);
 
 struct route {
 	__u32 group;
-	__u32 flags; /* SERVICE_PERSISTENT */
+	__u32 flags; /* 0 or SERVICE_PERSISTENT */
 };
 WEIR_ASSERT_SIZE(struct route, 8);
 
@@ -89,7 +97,7 @@ WEIR_ASSERT_SIZE(struct route, 8);
  */
 struct group {
 	__u32 offset;
-	__u32 size; /* 0: no target of this family */
+	__u32 size; /* 0: the group has no target in this address family */
 };
 WEIR_ASSERT_SIZE(struct group, 8);
 
@@ -103,9 +111,9 @@ struct answer {
 WEIR_ASSERT_SIZE(struct answer, 2176);
 
 /*
- * The bits of the port filter. Each port has four bits, in word port / 16, starting at bit 4 * (port % 16). A packet
- * can be ours only if it goes to a listener's port or comes from a target's port, so all others need no further lookup.
- * Targets that have no port of their own set the bits of port 0.
+ * The bits of the port filter. A packet can be ours only if it goes to a listener's port or comes from a target's port,
+ * so the filter saves all further lookups for other packets. Each port has four bits, in word port / 16, starting at
+ * bit 4 * (port % 16). Targets that have no port of their own set the bits of port 0.
  */
 enum port_bit {
 	PORT_LISTENER_TCP = 1,

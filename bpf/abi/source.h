@@ -10,16 +10,18 @@
 /* Values of flow.source that are not an index in the map sources. */
 enum source_number {
 	SOURCE_NONE = 0,
-	SOURCE_VIP = 255, /* the flow's own VIP */
+	SOURCE_VIP = 255, /* the source address is the flow's VIP */
 };
 
-#define PORT_RESERVED 0xffffffffu /* used as the flow id while the record is being inserted */
+#define PORT_RESERVED 0xffffffffu /* stored in port_slot.flow while the flow's record is being inserted */
 
-/* A source port that a flow has or had. It is read and changed as one word, see flow/port_index.h. */
+/*
+ * A source port that a flow uses or has used. The struct is read and written as one 64-bit word, see flow/port_index.h.
+ */
 struct port_slot {
 	__u32 flow;  /* the flow's id */
 	__be16 port; /* 0: the slot was never used */
-	__u16 rest;  /* for the target's TIME-WAIT: the high bits of the sequence number, and the start time, see mode/source_port.h; 0: none */
+	__u16 rest;  /* if the target has the port in TIME-WAIT: the high bits of the last sequence number, and when TIME-WAIT began (mode/source_port.h); otherwise 0 */
 };
 WEIR_ASSERT_SIZE(struct port_slot, 8);
 
@@ -27,12 +29,15 @@ WEIR_ASSERT_SIZE(struct port_slot, 8);
 
 struct port_set {
 	struct port_slot slots[PORT_SLOTS];
-	__u32 reservations; /* counts the slots that were reserved here */
-	__u32 proof;	    /* a hash of the last client address in this set that answered a SYN challenge, see flow/syn_challenge.h */
+	__u32 reservations; /* incremented whenever a slot of this set is reserved */
+	__u32 proof;	    /* a hash of the latest client address that hashes to this set and has answered a SYN challenge, see flow/syn_challenge.h */
 };
 WEIR_ASSERT_SIZE(struct port_set, 128);
 
-/* The key of a target's packets. An IPv6 address is the XOR of its words, as in struct flow. */
+/*
+ * The addresses and ports of a target's replies to a full-NAT flow. An IPv6 address is stored as the XOR of its four
+ * words.
+ */
 struct port_key {
 	__be32 target;
 	__be32 source;
@@ -58,10 +63,10 @@ WEIR_ASSERT_SIZE(struct port_offer, 8);
 /* What the search for a source port has found so far. */
 struct port_choice {
 	struct port_offer cheapest;
-	struct port_offer oldest; /* of the ports that half-open flows hold, the one that has been idle the longest */
-	__u32 half_open;	  /* how many tries found a half-open flow */
+	struct port_offer oldest; /* the port of the longest-idle half-open flow that the search has found */
+	__u32 half_open;	  /* how many of the ports tried belong to half-open flows */
 	__u32 sequence;		  /* the sequence number of the new flow's SYN */
-	__u32 flooded[FLOODED_TARGETS]; /* when this CPU last found a target's source ports exhausted by a flood; kept from packet to packet */
+	__u32 flooded[FLOODED_TARGETS]; /* records when this CPU last found that a flood had used up a target's source ports; unlike the other fields, it persists between packets */
 };
 WEIR_ASSERT_SIZE(struct port_choice, 88);
 

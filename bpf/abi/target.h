@@ -7,28 +7,30 @@
 
 /* clang-format off */
 
-/* hop.interface is the index of an interface. If one of these bits is set, only TC can send there. */
+/*
+ * Flags in hop.interface, which otherwise holds an interface index. If either flag is set, only TC can send to the hop.
+ */
 #define HOP_BY_TC 0x40000000u	     /* the interface does not accept frames that XDP redirects */
 #define HOP_NO_NEIGHBOUR 0x80000000u /* the MAC is unknown: the kernel resolves it, and the next packet repeats the lookup */
 #define HOP_NUMBER 0x3fffffffu
 
 /* Special values of hop.interface. */
 #define HOP_UNRESOLVED 0u     /* not looked up yet, or the lookup failed */
-#define HOP_LINK 0xfffffffeu  /* a link-local target, which is reached by the interface of its zone */
+#define HOP_LINK 0xfffffffeu  /* the target is link-local, and is reached through the interface in target.interface */
 #define HOP_STACK 0xffffffffu /* the kernel's stack must take the packet: the target is local, or the route has a tunnel */
 
-/* A result of bpf_fib_lookup. It is cached, because the lookup costs more than all the rest of a packet. */
+/* A cached result of bpf_fib_lookup(). The lookup costs more than all other processing of a packet together. */
 struct hop {
 	__u32 interface;
 	__u8 destination_mac[6];
 	__u8 source_mac[6];
 	__u16 mtu;	  /* the path MTU, in bytes of the IP packet; 0: not known */
-	__u16 reason;	  /* with HOP_STACK: an enum reason */
+	__u16 reason;	  /* with HOP_STACK: the enum reason why the packet must go through the kernel's stack */
 	__u32 generation; /* settings.generation at the time of the lookup */
 };
 WEIR_ASSERT_SIZE(struct hop, 24);
 
-/* A next hop that clients share, see output/next_hop.h. */
+/* A cached next hop, shared by all clients that are reached through it; see output/next_hop.h. */
 struct client_hop {
 	struct hop hop;
 	__u64 pad;
@@ -40,7 +42,7 @@ struct target {
 	__be16 port; /* 0: keep the client's destination port */
 	__u8 family;
 	__u8 source;	    /* this host's address on the route to the target, as an index in the map "sources"; 0: not known */
-	__u32 interface;    /* for a link-local target, the interface of its zone; else 0 */
+	__u32 interface;    /* for a link-local target, the interface that its IPv6 zone ID names; otherwise 0 */
 	__u32 network_bits; /* the prefix length of the target's network, if this host is directly connected to it; else 0 */
 	__u32 pad;
 };
@@ -66,16 +68,16 @@ struct target_counters {
 	struct hop hop;	  /* the next hop to the target, shared by its flows and looked up once a second */
 	__u32 hop_checked; /* when the hop was looked up */
 	__u32 hop_arrival; /* the incoming interface of the packet that caused the lookup */
-	__u32 proxies[PROXY_SLOTS]; /* the first proxies with traffic to this target, see count_traffic(); 0: a free slot */
-	struct flow_totals proxy_traffic[PROXY_SLOTS]; /* the packets and bytes of each of these proxies */
-	__u64 connections;	  /* confirmed flows */
-	__s64 active;		  /* established and closing flows; struct load has the open connections */
-	__s64 half_open;	  /* unconfirmed flows, including guests */
+	__u32 proxies[PROXY_SLOTS]; /* the IDs of the first proxies that sent traffic to this target, see count_traffic(); 0: a free slot */
+	struct flow_totals proxy_traffic[PROXY_SLOTS]; /* the packets and bytes of each proxy in the array "proxies" */
+	__u64 connections;	  /* the total number of flows that have been confirmed */
+	__s64 active;		  /* the current number of established and closing flows; for open connections, see struct load */
+	__s64 half_open;	  /* the current number of unconfirmed flows, including those in FLOW_GUEST */
 	__u64 syns;		  /* new TCP connections sent to the target, not counting retransmissions */
 	__u64 handshakes;	  /* completed handshakes */
 	__u64 handshake_resets;	  /* SYNs that the target answered with an RST */
 	__u64 handshake_timeouts; /* handshakes that were not completed in time */
-	__u64 early_resets;	  /* RST by the target within a second of the handshake */
+	__u64 early_resets;	  /* connections that the target reset within a second of the handshake */
 };
 WEIR_ASSERT_SIZE(struct target_counters, 200);
 
@@ -97,10 +99,10 @@ WEIR_ASSERT_SIZE(struct connection_key, 8);
  * be negative.
  */
 struct connection_counts {
-	__u64 opened; /* confirmed flows */
+	__u64 opened; /* the total number of flows that have been confirmed */
 	__s64 active; /* established and closing flows */
 	__s64 open;   /* open connections, see is_open() in flow/state.h */
-	__s64 ports;  /* established flows that hold a source port of this host, so that no new flow can use it */
+	__s64 ports;  /* the number of source ports that established flows make unavailable to new flows */
 	struct flow_totals traffic; /* used only if the proxy has no slot in target_counters.proxy_traffic */
 };
 WEIR_ASSERT_SIZE(struct connection_counts, 64);

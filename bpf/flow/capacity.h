@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The limits on the number of confirmed flows, and the check whether expiry is paused. */
+/* Checks the limits on the number of confirmed flows, and whether flow expiry is paused. */
 #ifndef WEIR_FLOW_CAPACITY_H
 #define WEIR_FLOW_CAPACITY_H
 
@@ -10,13 +10,16 @@ static __always_inline bool is_full(const struct expiry *expiry, const struct se
 	return expiry && expiry->flows >= settings->max_flows;
 }
 
-/* Whether a flow can be confirmed even if its client address is forged. */
+/* Whether a flow could have been confirmed with a forged client address. UDP and DSR cannot verify the address. */
 static __always_inline bool is_forgeable(const struct flow *flow)
 {
 	return flow->protocol == IPPROTO_UDP || flow->mode & MODE_DSR;
 }
 
-/* Whether the table is full for forgeable flows. They get at most half of it, and no space above the high watermark. */
+/*
+ * Whether the table has no space for another flow whose client address may be forged. Such flows may fill at most half
+ * of the table, and none is added once the table has reached its high watermark.
+ */
 static __always_inline bool is_full_for_forgeable(const struct expiry *expiry, const struct settings *settings)
 {
 	return expiry &&

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Confirms a half-open flow or promotes a shadow, in place. Other records with the same client address and port may
- * conflict with it: earlier flows to the same VIP, and flows to the same target through another VIP.
+ * Confirms a half-open flow, or takes over the replica (shadow) of a peer's flow. The record stays in its place. Other
+ * records with the same client address and port may conflict with the flow: earlier flows to the same VIP, and flows to
+ * the same target through another VIP.
  */
 #ifndef WEIR_FLOW_CONFIRM_H
 #define WEIR_FLOW_CONFIRM_H
@@ -10,16 +11,16 @@
 #include "flow/persistence.h"
 #include "flow/record.h"
 
-/* If there are several conflicts, the highest result wins. */
+/* The result of trying to confirm a flow. If several records conflict with the flow, the highest value is returned. */
 enum confirm_result {
 	CONFIRM_DONE,
-	CONFIRM_AFTER_CLEANUP, /* another record must be removed first */
+	CONFIRM_AFTER_CLEANUP, /* the flow can be confirmed once an obsolete record has been removed */
 	CONFIRM_ALREADY,       /* another CPU has already confirmed the flow */
 	CONFIRM_REPLY_TAKEN, /* replies would be ambiguous: this client port reaches the target through another VIP */
 	CONFIRM_TABLE_FULL,
 };
 
-/* Frees a half-open flow or a shadow that has the key of a flow that is about to be confirmed. */
+/* Frees a half-open or replicated flow, because a flow with the same key is about to be confirmed. */
 __noinline int remove_duplicate(__u32 id, __u64 word)
 {
 	const struct flow *flow = flow_at(id);
@@ -41,20 +42,21 @@ static __always_inline void remove_obsolete(__u32 id, __u64 word)
 {
 	if (is_in(HALF_OPEN | SHADOWED, state_of(word)))
 		remove_duplicate(id, word);
-	else /* A confirmed flow is stale, because its target has accepted the new one. */
+	else /* the confirmed flow is stale, because its target has accepted a new connection */
 		flow_change(id, word, state_of(word) == FLOW_REPLACED ? ON_FORGET : ON_END, 0);
 }
 
 struct conflicts {
 	enum confirm_result result;
-	__u32 unevictable; /* the confirmed flows and shadows that have the same tag as the entry */
-	__u64 obsolete_word; /* with CONFIRM_AFTER_CLEANUP: the first word and id of the record to remove */
+	__u32 unevictable; /* the number of records that have the entry's hash tag and cannot be evicted */
+	/* With CONFIRM_AFTER_CLEANUP: the first 8 bytes of the record to remove; "obsolete" is that record's id. */
+	__u64 obsolete_word;
 	__u64 obsolete;
 };
 
 /*
- * Returns how a record conflicts with the entry's flow, which is about to be confirmed. word is the record's first
- * word.
+ * Returns the conflict, if any, between the record at position "way" and the entry's flow, which is about to be
+ * confirmed. The parameter "word" is the record's first 8 bytes.
  */
 static __always_inline enum confirm_result conflict_with(const struct flow_bucket *bucket, __u64 way, __u64 word,
 							 const struct flow_entry *entry)
@@ -110,7 +112,7 @@ __noinline bool check_bucket_conflicts(struct flow_entry *entry, __u32 index, st
 }
 
 /*
- * The most forgeable flows that are confirmed for one client address and port. One client port may send to every port
+ * The most UDP or DSR flows that are confirmed for one client address and port. One client port may send to every port
  * of a listener's range, and all these flows hash to the same few buckets. Without a limit, a few hundred forged UDP
  * flows would fill those buckets and lock out other clients.
  */
@@ -131,7 +133,10 @@ __noinline int check_conflicts(struct flow_entry *entry, struct conflicts *confl
 	return 0;
 }
 
-/* Removes obsolete records, unless another conflict keeps the entry's flow from being confirmed. */
+/*
+ * Removes the obsolete records that conflict with the entry's flow. Returns CONFIRM_DONE, or the conflict that prevents
+ * the flow from being confirmed.
+ */
 static __always_inline enum confirm_result resolve_conflicts(struct flow_entry *entry)
 {
 	struct conflicts conflicts = {};
@@ -146,21 +151,24 @@ static __always_inline enum confirm_result resolve_conflicts(struct flow_entry *
 	return CONFIRM_DONE;
 }
 
-/* Whether the entry's flow can be confirmed. If so, obsolete records are gone afterwards. */
+/* Returns CONFIRM_DONE if the entry's flow can be confirmed. In that case it also removes obsolete records. */
 static __always_inline enum confirm_result prepare_confirm(struct flow_entry *entry, const struct settings *settings)
 {
 	const struct expiry *expiry = expiry_find();
 
-	/* A shadow is exempt from the limit for forgeable flows, because its owner has confirmed it. */
+	/* A peer's replicated flow is exempt from the limit for forgeable flows, because the peer has confirmed it. */
 	if (is_full(expiry, settings) || (is_forgeable(&entry->flow) && entry->flow.state != FLOW_SHADOWED &&
 					  is_full_for_forgeable(expiry, settings)))
 		return CONFIRM_TABLE_FULL;
-	if (entry->states == HALF_OPEN) /* entry_scan_tags() saw no record but this one */
+	if (entry->states == HALF_OPEN) /* the client has no other record, so nothing can conflict */
 		return CONFIRM_DONE;
 	return resolve_conflicts(entry);
 }
 
-/* Turns the copy of a half-open flow or a shadow into a confirmed flow, with the state and the flags of this word. */
+/*
+ * Turns the entry, a copy of a half-open or replicated flow, into a confirmed flow. The new state and flags are taken
+ * from "word".
+ */
 static __always_inline void entry_confirm(struct flow_entry *entry, __u64 word)
 {
 	struct flow *flow = &entry->flow;
@@ -171,8 +179,7 @@ static __always_inline void entry_confirm(struct flow_entry *entry, __u64 word)
 	flow->probes = 0;
 	if (flow->state == FLOW_SHADOWED)
 		probe_inherited(flow);
-	else if (flow->protocol !=
-		 IPPROTO_UDP) /* a UDP flow keeps its time, or it would outrank newer connections in persistence.h */
+	else if (flow->protocol != IPPROTO_UDP) /* for UDP, a new time would outrank newer flows in persistence.h */
 		flow->created = flow->seen;
 	flow->state = state_of(word);
 	flow->flags = flags_of(word);
@@ -196,7 +203,9 @@ static __always_inline void account_confirmed(const struct flow_entry *entry, bo
 		report_close_flags(entry->id);
 }
 
-/* Confirms the entry's flow, with the state and the flags of this word. Afterwards entry->id is the id of its record. */
+/*
+ * Confirms the entry's flow, and gives it the state and flags in "word". Sets entry->id to the id of the flow's record.
+ */
 static __always_inline enum confirm_result flow_confirm(struct flow_entry *entry, __u64 word,
 							const struct settings *settings)
 {
@@ -216,9 +225,9 @@ static __always_inline enum confirm_result flow_confirm(struct flow_entry *entry
 }
 
 /*
- * Calls flow_confirm() for a packet, and counts the result. If the table is full, a half-open flow becomes a guest and
- * a shadow stays a shadow. After CONFIRM_REPLY_TAKEN the flow stays half open, and a later packet can confirm it once
- * the conflicting flow has ended.
+ * Calls flow_confirm() for a packet, and counts the result. If the table is full, a half-open flow moves to FLOW_GUEST,
+ * and a peer's replicated flow stays unchanged. After CONFIRM_REPLY_TAKEN the flow stays half open, and a later packet
+ * can confirm it once the conflicting flow has ended.
  */
 __noinline enum confirm_result confirm_by_packet(struct flow_entry *entry, __u64 word)
 {
@@ -244,7 +253,8 @@ __noinline enum confirm_result confirm_by_packet(struct flow_entry *entry, __u64
 	}
 	if (state == FLOW_SHADOWED)
 		count_reason(REASON_PROMOTED);
-	if (settings->flags & SETTINGS_TOTALS) /* allocates now, so that a lack of memory is reported early */
+	/* Allocate the flow's element in the map "totals" now, so that a lack of memory is reported early. */
+	if (settings->flags & SETTINGS_TOTALS)
 		totals_flush(entry->id, DIRECTION_FORWARD, 0);
 	return result;
 }

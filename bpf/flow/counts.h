@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Counts connections and traffic by target, and by proxy and target. */
+/* Counts connections and traffic for each target, and for each pair of proxy and target. */
 #ifndef WEIR_FLOW_COUNTS_H
 #define WEIR_FLOW_COUNTS_H
 
@@ -26,8 +26,8 @@ static __always_inline struct connection_counts *connection_counts_of(__u32 prox
 }
 
 /*
- * Adds to the fields of struct connection_counts for a flow's proxy and target, and to the target's sums. Most counters are per CPU,
- * but the additions are atomic, because a packet may interrupt a program that the node runs.
+ * Adds the arguments to the connection counts of a flow's target, both per proxy and in total. The additions are atomic
+ * even for per-CPU counters, because a packet may interrupt a BPF program that user space has started.
  */
 __noinline int count_connections(const struct flow *flow, __u64 opened, __s64 active, __s64 open, __s64 ports)
 {
@@ -83,8 +83,9 @@ __noinline int count_traffic_without_slot(__u32 proxy, __u32 target, enum direct
 }
 
 /*
- * Counts a packet for its target and its proxy. Most targets serve one or two proxies, which get a slot in the target's own counters,
- * so that their packets need no hash map lookup. A slot stays taken as long as the target has its index.
+ * Counts a packet for its target and its proxy. Most targets serve only one or two proxies, so struct target_counters
+ * has slots for two proxies, whose packets then need no hash map lookup. A slot is not freed until the target's index
+ * is reused.
  */
 static __always_inline void count_traffic(struct target_counters *counters, __u32 proxy, __u32 target,
 					  enum direction direction, __u32 bytes)

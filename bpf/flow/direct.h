@@ -28,7 +28,10 @@ static __always_inline bool is_to_target(const struct packet *packet)
 	return may_be_in_range(packet->key.destination_port) && bpf_map_lookup_elem(&target_indices, &key);
 }
 
-/* Ends the flow that a direct SYN collides with, if its target has closed it. */
+/*
+ * Handles a SYN that bypasses the VIP: ends the flow from the same client port to the same target, provided that the
+ * target has closed that flow.
+ */
 static __always_inline void end_closed_flow(struct flow_entry *entry, const struct packet *packet,
 					    const struct settings *settings)
 {
@@ -45,7 +48,7 @@ static __always_inline void end_closed_flow(struct flow_entry *entry, const stru
 		flow_change(id, flow_word(&entry->flow), ON_END, 0);
 }
 
-/* Records a direct connection, if this untranslated TCP packet is for a target. */
+/* If this untranslated TCP packet is addressed straight to a target, records its connection as bypassing the VIP. */
 __noinline int direct_note(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
@@ -78,8 +81,8 @@ __noinline int direct_note(hook_context *context, struct scratch *scratch)
 }
 
 /*
- * Whether a target's packet is for a socket of this host. Direct connections that this host opens itself are not
- * recorded, because their outgoing packets pass no ingress hook.
+ * Whether a target's packet is for a socket of this host. The socket must be looked up because this host's own
+ * connections are missing from the map "direct_connections": their outgoing packets pass no ingress hook.
  */
 static __always_inline bool is_for_own_socket(hook_context *context, const struct packet *packet, struct flow_key *copy)
 {
@@ -102,7 +105,7 @@ static __always_inline bool is_for_own_socket(hook_context *context, const struc
 					     state != BPF_TCP_LISTEN && state != BPF_TCP_TIME_WAIT;
 }
 
-/* Whether a target's TCP packet, which also has the key of a flow, belongs to a direct connection. */
+/* Whether a target's TCP packet that matches a flow really belongs to a connection that bypasses the VIP. */
 __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 {
 	const struct settings *settings = settings_find();
@@ -112,7 +115,7 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 
 	if (!settings || !tcp)
 		return false;
-	/* A reply to a SYN has no data, so a packet with data must be from another connection. */
+	/* The flow awaits the answer to its SYN, so a non-SYN packet with data must be from another connection. */
 	if (!(packet->tcp_flags & TCP_SYN) && tcp_payload_length(packet, tcp))
 		return true;
 	key = packet->key;

@@ -1,11 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Builds lookup keys. A struct flow_entry first holds the key, and after the lookup a copy of the record. */
+/*
+ * Builds lookup keys for the flow table. A struct flow_entry holds the key before a lookup, and a copy of the record
+ * afterwards.
+ */
 #ifndef WEIR_FLOW_ENTRY_H
 #define WEIR_FLOW_ENTRY_H
 
 #include "flow/table.h"
 
-/* Finds the bucket of an entry whose client is set. It also resets the hints that entry_scan_tags() leaves. */
+/*
+ * Computes an entry's home bucket from its client address and port, and resets the lookup hints entry->id and
+ * entry->states.
+ */
 static __always_inline void entry_locate(struct flow_entry *entry, const struct settings *settings)
 {
 	entry->home = flow_home(settings, entry->flow.family, entry->addresses.client, entry->flow.client_port,
@@ -15,9 +21,9 @@ static __always_inline void entry_locate(struct flow_entry *entry, const struct 
 }
 
 /*
- * Reads the bucket's tags once, and leaves hints in entry->states and entry->id so that later lookups need not search.
- * That works if the client has no record (a SYN), or only one half-open record (the rest of the handshake). In all
- * other cases each lookup searches the bucket.
+ * Reads the bucket's hash tags once, and stores hints in entry->states and entry->id so that later lookups need not
+ * search. The hints help if the client has no record, as for a SYN, or has just one half-open record, as during the
+ * rest of the handshake. In all other cases each lookup searches the bucket.
  */
 static __always_inline void entry_scan_tags(struct flow_entry *entry)
 {
@@ -40,7 +46,7 @@ static __always_inline void entry_scan_tags(struct flow_entry *entry)
 		entry->states = HALF_OPEN;
 }
 
-/* Initializes an entry with its client. */
+/* Clears an entry, and sets its client address, port, protocol and address family. */
 static __always_inline void entry_set_client(struct flow_entry *entry, __u8 family, __u8 protocol,
 					     const __be32 *address, __be16 port)
 {
@@ -74,7 +80,7 @@ static __always_inline void entry_assign(struct flow_entry *entry, __u32 index, 
 	entry->flow.target = index;
 }
 
-/* Copies a record from the bucket into an entry that already has the same client. */
+/* Copies a record from the bucket into an entry. The entry must already hold the record's client address. */
 static __always_inline void entry_load(struct flow_entry *entry, const struct flow_bucket *bucket, __u64 way)
 {
 	entry->flow = bucket->flows[way];

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Reports changes of flows to the node. If the ring buffer is full, the event is counted as lost. */
+/* Reports changes of flows to user space. If the ring buffer is full, the event is counted as lost. */
 #ifndef WEIR_FLOW_EVENT_H
 #define WEIR_FLOW_EVENT_H
 
@@ -61,7 +61,7 @@ static __always_inline bool wants_events(void)
 	return settings && settings->flags & SETTINGS_EVENTS;
 }
 
-/* Reports the flow with this id. flags are added to the flow's own. */
+/* Writes an event for the flow with this id. The event's flags are the flow's flags ORed with the parameter "flags". */
 __noinline int report_flow(__u32 id, enum event_type type, __u32 flags, __u32 handshake)
 {
 	const struct flow_bucket *bucket = bucket_of(id);
@@ -82,7 +82,7 @@ __noinline int report_flow(__u32 id, enum event_type type, __u32 flags, __u32 ha
 	event->type = type;
 	event->flags |= flags;
 	event->handshake = handshake;
-	/* A wakeup would cost 765 ns, against 38 ns for the event itself, so the node polls instead. */
+	/* User space polls for events, because a wakeup would cost 765 ns and the event itself costs only 38 ns. */
 	bpf_ringbuf_submit(event, BPF_RB_NO_WAKEUP);
 	return 0;
 }

@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Chooses the way (the position in a bucket) for a new record. A free way is preferred. Failing that, the least
- * recently used half-open flow is evicted, and only then a guest. Confirmed flows and shadows are never evicted. The
- * choice is made without the lock, and is checked again under the lock.
+ * Chooses the position ("way") in a bucket for a new record. A free position is preferred. Otherwise the least recently
+ * used half-open flow is evicted or, if there is none, a flow in FLOW_GUEST. Confirmed and replicated flows are never
+ * evicted. The position is chosen without the bucket's lock, and checked again under the lock.
  */
 #ifndef WEIR_FLOW_EVICTION_H
 #define WEIR_FLOW_EVICTION_H
 
 #include "flow/table.h"
 
-/* Values of flow_bucket.lru_stamp, which is 0 for a free way. */
+/* Special values of flow_bucket.lru_stamp. A free position has the stamp 0. */
 #define LRU_MAX 0x7ffe
-#define LRU_GUEST 0x8000 /* set for guests, so that they are evicted after all half-open flows */
+#define LRU_GUEST 0x8000 /* set for FLOW_GUEST records, so that half-open flows are evicted first */
 #define LRU_NEVER 0xffff
 
-/* Marks the record in a way as just used. Needs the bucket's lock. */
+/* Marks the record at position "way" as the most recently used. The caller must hold the bucket's lock. */
 static __always_inline void lru_touch(struct flow_bucket *bucket, __u64 way, __u8 state)
 {
 	__u16 stamp = bucket->lru_clock < LRU_MAX ? bucket->lru_clock + 1 : LRU_MAX;
@@ -35,7 +35,7 @@ static __always_inline bool is_evictable(const struct flow_bucket *bucket, __u64
 	return bucket->lru_stamp[way] != LRU_NEVER;
 }
 
-/* Lowers all stamps before lru_clock overflows, and keeps their order. Needs the bucket's lock. */
+/* Lowers all LRU stamps, keeping their order, before lru_clock can overflow. The caller must hold the bucket's lock. */
 static __always_inline void lru_rescale(struct flow_bucket *bucket)
 {
 	if (bucket->lru_clock < LRU_MAX - 0x100)
@@ -50,7 +50,10 @@ static __always_inline void lru_rescale(struct flow_bucket *bucket)
 	}
 }
 
-/* The way with the lowest stamp, or for IPv6 the even way of the best pair; -1 if nothing can be evicted. */
+/*
+ * Returns the position of the least recently used record, or -1 if nothing can be evicted. If needs_pair is set,
+ * returns the first position of the least recently used pair, as an IPv6 flow needs two positions.
+ */
 static __always_inline int lru_victim(const struct flow_bucket *bucket, bool needs_pair)
 {
 	const volatile __u16 *stamp = bucket->lru_stamp;
@@ -74,8 +77,8 @@ static __always_inline bool is_free(const struct flow_bucket *bucket, __u64 way,
 }
 
 /*
- * Chooses the way for a new record. The home way and the second way are preferred, because the fast path tries them
- * first. If both are taken, it returns the LRU victim.
+ * Chooses the position in the bucket for a new record. It prefers the two positions that the fast path tries first: the
+ * hashed position and its neighbour. If both are taken, it returns the position of the least recently used record.
  */
 static __always_inline int bucket_choose_way(const struct flow_bucket *bucket, const struct flow_entry *entry)
 {
@@ -103,7 +106,8 @@ __noinline bool bucket_find_vacancy(struct flow_entry *entry, __u32 index, struc
 
 	if (!entry || !bucket || !vacancy)
 		return false;
-	inserts = READ_ONCE(bucket->inserts); /* must be read before the ways, see bucket_put() */
+	/* Read the insert count before the records, so that a concurrent insertion is detected; see bucket_put(). */
+	inserts = READ_ONCE(bucket->inserts);
 	way = bucket_choose_way(load_after(inserts, bucket), entry);
 	if (way < 0) {
 		bucket->overflowed = 1;
@@ -115,13 +119,16 @@ __noinline bool bucket_find_vacancy(struct flow_entry *entry, __u32 index, struc
 
 static __always_inline void way_clear(struct flow_bucket *bucket, __u64 way)
 {
-	/* The exchange is a barrier: readers see the record as free before anything else in it changes. */
+	/* The atomic exchange is a memory barrier, so readers see the record as free before its other fields change. */
 	__sync_lock_test_and_set((__u64 *)&bucket->flows[way], 0);
 	bucket->tag[way] = 0;
 	bucket->lru_stamp[way] = 0;
 }
 
-/* Frees the record in a way, including the second cache line of an IPv6 flow. Needs the bucket's lock. */
+/*
+ * Frees the record at position "way", including the second cache line of an IPv6 flow. The caller must hold the
+ * bucket's lock.
+ */
 static __always_inline void bucket_free(struct flow_bucket *bucket, __u64 way)
 {
 	__u64 pair = pair_of(way);
@@ -135,9 +142,9 @@ static __always_inline void bucket_free(struct flow_bucket *bucket, __u64 way)
 }
 
 /*
- * Puts a record into a free way. Needs the bucket's lock. The first word is written after the rest of the record.
- * bucket->inserts is incremented last, because otherwise another CPU could see the new count while the way still looks
- * free, and would overwrite this record.
+ * Stores a record at a free position. The caller must hold the bucket's lock. The first 8 bytes, which make the record
+ * visible, are written after the rest of the record. bucket->inserts is incremented last. Otherwise another CPU could
+ * see the new count while the position still looks free, and would overwrite this record.
  */
 static __always_inline void bucket_put(struct flow_bucket *bucket, __u64 way, const struct flow_entry *entry)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Counts failed connections, and reports a limited number of them per second to the node. Beyond that limit a failure
+ * Counts failed connections, and reports a limited number of them per second to user space. Beyond that limit a failure
  * costs only two lookups, so floods stay cheap.
  */
 #ifndef WEIR_FLOW_FAILURE_H
@@ -11,7 +11,8 @@
 #include "flow/table.h"
 
 #define FAILURES_A_SECOND 100 /* the most reports per second for each kind of failure */
-#define REPEAT_SECONDS 70 /* longer than the longest pause between two SYNs of a client */
+/* How long a failure is remembered; longer than a client's longest SYN retransmission interval. */
+#define REPEAT_SECONDS 70
 
 static __always_inline void count_omitted(__u32 number)
 {
@@ -29,7 +30,8 @@ static __always_inline bool budget_has_room(__u32 number, __u32 most, const stru
 }
 
 /*
- * Whether one more report may be written in this second; if so, counts it. Racing CPUs may exceed the limit slightly.
+ * Counts a report against the per-second limit, or returns false if the limit is reached. Racing CPUs may exceed the
+ * limit slightly.
  */
 static __always_inline bool budget_take(__u32 number, __u32 most, const struct settings *settings)
 {
@@ -62,8 +64,8 @@ static __always_inline void ends_from_entry(struct flow_ends *ends, const struct
 }
 
 /*
- * Whether this connection attempt was already counted recently. A flood can evict entries from this cache, but then a
- * failure is merely counted again.
+ * Whether a failure of this connection attempt was counted recently. A flood can evict entries from the cache of recent
+ * failures, but the only effect is that a failure is counted twice.
  */
 static __always_inline bool is_repeated_failure(const struct flow_entry *entry, __u32 attempt,
 						const struct settings *settings)
@@ -93,8 +95,8 @@ static __always_inline void count_failure(struct failure_key key)
 }
 
 /*
- * Counts and reports a failure. "attempt" identifies the connection: it must be equal for all its packets, and differ
- * for the next connection from the same port.
+ * Counts and reports a failed connection. The parameter "attempt" identifies the connection. Its value must be the same
+ * for all packets of the connection, and must differ for the next connection from the same port.
  */
 __noinline int report_failure(struct flow_entry *entry, __u32 proxy, enum failure_kind kind, enum reason reason,
 			      __u32 attempt)
@@ -113,8 +115,8 @@ __noinline int report_failure(struct flow_entry *entry, __u32 proxy, enum failur
 	}
 	ends_from_entry(&failure->ends, entry, proxy);
 	failure->time = bpf_ktime_get_ns();
-	if (kind == FAILURE_UNANSWERED ||
-	    kind == FAILURE_INCOMPLETE) /* These are detected late, so report the connection's start time. */
+	/* Timeouts are detected late, so report the connection's start time instead of the current time. */
+	if (kind == FAILURE_UNANSWERED || kind == FAILURE_INCOMPLETE)
 		failure->time -= (__u64)elapsed(entry->flow.created, jiffies()) * 1000000000 / settings->hz;
 	failure->kind = kind;
 	failure->reason = reason;
@@ -129,7 +131,8 @@ static __always_inline void report_failed_flow(struct flow_entry *entry, enum fa
 }
 
 /*
- * Reports that the entry's client was refused. Temporary reasons, which a retransmission overcomes, are not reported.
+ * Reports that the entry's client was refused. A temporary refusal is not reported, because the client's retransmission
+ * will succeed.
  */
 static __always_inline void report_refusal(struct flow_entry *entry, __u32 proxy, enum reason reason, __u32 attempt)
 {
@@ -144,7 +147,8 @@ static __always_inline void report_refusal(struct flow_entry *entry, __u32 proxy
 		kind = FAILURE_LIMITED;
 	if (reason == REASON_NO_SOURCE_PORT)
 		kind = FAILURE_NO_PORT;
-	if (reason == REASON_SOURCE_LIMITED || reason == REASON_NO_ROOM) /* these are unrelated to the chosen target */
+	/* These two reasons have nothing to do with the chosen target, so do not name it in the report. */
+	if (reason == REASON_SOURCE_LIMITED || reason == REASON_NO_ROOM)
 		entry->flow.target = 0;
 	report_failure(entry, proxy, kind, reason, attempt);
 }

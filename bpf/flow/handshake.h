@@ -5,13 +5,13 @@
 
 #include "flow/record.h"
 
-/* A clock for timing handshakes, for which jiffies are too coarse. It never returns 0. */
+/* Returns a nonzero time in microseconds. Handshakes are timed with this clock, because jiffies are too coarse. */
 static __always_inline __u32 microseconds(void)
 {
 	return (__u32)(bpf_ktime_get_ns() / 1000) | 1;
 }
 
-/* Moves the entry to FLOW_SYN_RECEIVED, and measures how long the target took. */
+/* Moves the entry to FLOW_SYN_RECEIVED, and records the time from the SYN to the SYN-ACK. */
 static __always_inline void entry_note_syn_ack(struct flow_entry *entry)
 {
 	if (entry->flow.state == FLOW_SYN_SENT && entry->flow.syn_time)
@@ -43,8 +43,8 @@ static __always_inline void note_client_fin(hook_context *context, const struct 
 }
 
 /*
- * Whether a target's packet acknowledges the client's FIN. Only three bytes of the ACK number are compared, because
- * flows that were copied from Weir's first release store no more.
+ * Whether a target's packet acknowledges the client's FIN. Only the low three bytes of the ACK number are compared,
+ * because a flow that was copied from Weir's first release has only those three bytes.
  */
 static __always_inline bool acknowledges_client_fin(hook_context *context, const struct packet *packet,
 						    const struct flow *flow)

@@ -14,7 +14,7 @@ static __always_inline __u32 half_open_timeout(const struct settings *settings, 
 		       settings->syn_timeout;
 }
 
-/* Whether a half-open flow has timed out. Lookups ignore it from then on, although expiry has not freed it yet. */
+/* Whether a half-open flow has timed out. Lookups ignore such a flow, even if its record has not been freed yet. */
 static __always_inline bool has_timed_out(const struct flow *flow, const struct settings *settings, __u32 now)
 {
 	return is_in(HALF_OPEN, flow->state) && elapsed(flow->seen, now) > half_open_timeout(settings, flow);
@@ -31,8 +31,8 @@ static __always_inline __u64 source_difference(const struct flow *one, const str
 }
 
 /*
- * Whether a record matches the entry. The client must be equal, and so must the VIP (DIRECTION_FORWARD) or the target
- * and the translated source (DIRECTION_REPLY).
+ * Whether a record matches the entry. The client address and port must be equal. For DIRECTION_FORWARD the VIP must be
+ * equal too. For DIRECTION_REPLY the target and the translated source must be equal too.
  */
 static __always_inline bool has_key(const struct flow_bucket *bucket, __u64 way, const struct flow_entry *entry,
 				    enum direction direction, __u32 states)
@@ -44,7 +44,10 @@ static __always_inline bool has_key(const struct flow_bucket *bucket, __u64 way,
 	__u64 word = flow_word(&bucket->flows[way]);
 	const struct flow *flow = load_after(word, &bucket->flows[way]);
 	const struct flow_addresses *addresses;
-	/* The differences are ORed together, or the verifier would have to follow a branch for each field. */
+	/*
+	 * The differences are ORed together. With separate comparisons, the verifier would follow a branch for each
+	 * field.
+	 */
 	__u64 difference = (word ^ flow_word(&entry->flow)) << 16;
 
 	difference |= (word_at(flow, end) ^ word_at(&entry->flow, end)) << 16;
@@ -64,8 +67,8 @@ static __always_inline bool has_key(const struct flow_bucket *bucket, __u64 way,
 }
 
 /*
- * Whether the record with this id matches the search of flow_find(). A global function, so that the verifier checks it
- * only once.
+ * Whether the record with this id has the entry's key, is in one of these states, and has not timed out. This function
+ * is global, so that the verifier checks it only once.
  */
 __noinline bool record_matches(struct flow_entry *entry, __u32 id, enum direction direction, __u32 states)
 {
@@ -74,13 +77,13 @@ __noinline bool record_matches(struct flow_entry *entry, __u32 id, enum directio
 
 	if (!entry || !bucket || !has_key(bucket, way_of(id), entry, direction, states))
 		return false;
-	settings = settings_find(); /* looked up late to save stack */
+	settings = settings_find(); /* looked up only now, to save stack space */
 	return settings && !has_timed_out(&bucket->flows[way_of(id)], settings, jiffies());
 }
 
 /*
- * Searches the given ways of one bucket. It is a separate function, because with this loop nested in flow_search(), the
- * verifier of Linux 6.1 would exceed its limit of a million instructions.
+ * Searches one bucket, at the positions in the bit set "ways". This is a separate function, because nesting its loop in
+ * flow_search() would exceed the verifier's limit of a million instructions on Linux 6.1.
  */
 __noinline int bucket_search(struct flow_entry *entry, __u32 index, __u64 ways, enum direction direction, __u32 states)
 {
@@ -94,7 +97,7 @@ __noinline int bucket_search(struct flow_entry *entry, __u32 index, __u64 ways, 
 	return NO_FLOW;
 }
 
-/* Searches the home bucket and those that it has overflowed into. */
+/* Searches the bucket that the entry hashes to, and then any buckets that hold its overflow. */
 __noinline int flow_search(struct flow_entry *entry, enum direction direction, __u32 states)
 {
 	if (!entry)
@@ -111,13 +114,14 @@ __noinline int flow_search(struct flow_entry *entry, enum direction direction, _
 		if (!bucket || !bucket->overflowed)
 			break;
 	}
-	entry->states = ANY_STATE; /* another CPU may have changed what entry_scan_tags() saw */
+	/* Discard the hint from entry_scan_tags(), because another CPU may have changed the bucket since. */
+	entry->states = ANY_STATE;
 	return NO_FLOW;
 }
 
 /*
- * The id of the flow in one of these states that has the entry's key for this direction; NO_FLOW if there is none. The key is the
- * client with the VIP for DIRECTION_FORWARD, and the client with the target for DIRECTION_REPLY.
+ * Returns the id of the flow that matches the entry and is in one of these states, or NO_FLOW. DIRECTION_FORWARD
+ * matches by client and VIP, and DIRECTION_REPLY matches by client and target.
  */
 static __always_inline int flow_find(struct flow_entry *entry, enum direction direction, __u32 states)
 {
@@ -132,15 +136,15 @@ static __always_inline bool is_unknown_client(const struct flow_entry *entry)
 	return bucket && !bucket->overflowed && !tagged_ways(bucket, entry->home.tag);
 }
 
-/* The words that the record of an established flow must have. */
+/* The fast path's lookup key: two 64-bit words that are compared with the record of an established flow. */
 struct established_key {
-	__u64 word; /* the record's first word, see flow/word.h */
-	__u64 end; /* address and port of the VIP or the target, then protocol and family */
+	__u64 word; /* the record's first 8 bytes: client address, client port, state and flags */
+	__u64 end; /* the address and port of the VIP or the target, followed by the protocol and family */
 };
 
 /*
- * Returns the record if it has this key. Loads through the returned pointer are ordered after the load of the first
- * word.
+ * Returns the record if it matches this key, or else NULL. Loads through the returned pointer are ordered after the
+ * load of the record's first 8 bytes.
  */
 static __always_inline struct flow *match_established(struct flow *flow, const struct established_key *key,
 						      enum direction direction)
@@ -152,16 +156,20 @@ static __always_inline struct flow *match_established(struct flow *flow, const s
 		return NULL;
 	end = word_at(flow, offsetof(struct flow, vip));
 	if (direction == DIRECTION_REPLY && flow->source)
-		return NULL; /* this flow's replies go to a translated source, or bypass this host */
+		/*
+		 * Replies of full NAT and DSR flows are never addressed to the client at this host, so they cannot
+		 * match.
+		 */
+		return NULL;
 	if (direction == DIRECTION_REPLY)
 		end = end >> 48 << 48 | client_of(word_at(flow, offsetof(struct flow, address)));
 	return end == key->end ? flow : NULL;
 }
 
 /*
- * The lookup of the fast path. It tries the home way, the second way, and then up to two ways with a matching tag. If
- * it returns NULL, the caller must fall back to the general lookup. For IPv6 the caller must still compare the full
- * addresses.
+ * Looks up an established flow for the fast path. It tries the hashed position, its neighbour, and then up to two
+ * positions with a matching hash tag. If the result is NULL, the caller must fall back to the general lookup. For IPv6
+ * the caller must also compare the full addresses.
  */
 static __always_inline struct flow *flow_find_established(const struct flow_home *home,
 							  const struct established_key *key, enum direction direction,
@@ -173,14 +181,18 @@ static __always_inline struct flow *flow_find_established(const struct flow_home
 
 	if (!bucket)
 		return NULL;
-	if (family == FAMILY_V6) /* prefetches the second cache line, so that both misses overlap */
+	if (family == FAMILY_V6) /* prefetch the second cache line, so that both cache misses overlap */
 		(void)READ_ONCE(bucket->flows[way + 1].client);
 	flow = match_established(&bucket->flows[way], key, direction);
 	if (!flow && same_client(flow_word(&bucket->flows[way]), key->word))
-		return NULL; /* probably this flow, still in its handshake */
+		return NULL; /* the record is probably the packet's flow, but not yet established */
 	if (!flow) {
 		way = second_way(way, family);
-		if (family == FAMILY_V6) /* IPv6 flows are displaced more often, so prefetch the tags too */
+		/*
+		 * An IPv6 flow misses both preferred positions more often, so prefetch the hash tags for the search
+		 * below.
+		 */
+		if (family == FAMILY_V6)
 			bucket_prefetch(bucket, way, family);
 		flow = match_established(&bucket->flows[way], key, direction);
 	}

@@ -11,10 +11,11 @@
 #include "flow/table.h"
 #include "select/persistence_key.h"
 
-#define LEASE_SECONDS 6 /* longer than one expiry scan, unless the table is huge */
-#define LEASE_BUCKETS 50000 /* expiry scans more buckets than this per second */
+#define LEASE_SECONDS 6 /* added to an entry's timeout, so that the entry lasts until the next expiry scan renews it */
+/* For huge tables, one more second is added per this many buckets; the scan is faster than that. */
+#define LEASE_BUCKETS 50000
 
-/* Builds the persistence key for a flow's client, and the entry for the flow's server. */
+/* Fills in *key from a flow's client, and the persistence entry *latest from the flow's server. */
 static __always_inline void persistence_describe(struct persistence_key *key, struct persistence *latest,
 						 struct flow_bucket *bucket, __u32 id,
 						 const struct proxy_options *options)
@@ -37,8 +38,8 @@ static __always_inline void persistence_describe(struct persistence_key *key, st
 }
 
 /*
- * Creates or renews the persistence entry for the confirmed flow or shadow with this id, if its proxy uses stored
- * persistence.
+ * Creates or renews the persistence entry for the confirmed or replicated flow with this id. Does nothing unless the
+ * flow's proxy has :session-persistence with a timeout.
  */
 __noinline int persistence_note(__u32 id)
 {
@@ -60,7 +61,11 @@ __noinline int persistence_note(__u32 id)
 		bool is_same = same_address(stored->address, latest.address),
 		     is_later = (__s32)(latest.since - stored->since) > 0;
 
-		/* Renew a cleared entry while older flows exist. Otherwise they would bind the client again. */
+		/*
+		 * Extend the entry if it names the same server. Also extend an entry that an operator has cleared, for
+		 * as long as flows from before the clearing exist. Otherwise those flows would recreate the old
+		 * binding.
+		 */
 		if ((is_same && (stored->port == latest.port || !is_later)) || (!stored->family && !is_later)) {
 			if ((__s32)(latest.expires - stored->expires) > 0)
 				stored->expires = latest.expires;
@@ -71,8 +76,8 @@ __noinline int persistence_note(__u32 id)
 		}
 		if (!is_later)
 			return 0;
-		if (is_same &&
-		    (__s32)(stored->expires - latest.expires) > 0) /* another proxy of the group has a longer timeout */
+		/* Keep the later expiry time, which another proxy of the persistence group may have set. */
+		if (is_same && (__s32)(stored->expires - latest.expires) > 0)
 			latest.expires = stored->expires;
 	}
 	if (bpf_map_update_elem(&persistence, &key, &latest, BPF_ANY))

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The index of source ports. It finds the flow of a reply in full NAT, which does not contain the client's address.
+ * The index of source ports. A reply in full NAT does not contain the client's address, so its flow is found here.
  *
- * The hash of target, source address and source port selects a set of slots, and a slot points to a record. Slots
- * can be stale, so they are validated against the record: a slot is held while its record has that port, and vacant as
- * soon as the flow ends. So nothing is written here when a flow ends, no slot can leak, and none can lead to another
- * connection.
+ * A hash of the target, the source address and the source port selects a set of slots. Each slot points to a flow
+ * record. Slots can be stale, so a slot counts as taken only while its record still has that port. As a result, the
+ * index needs no update when a flow ends, a slot cannot leak, and a stale slot cannot lead to the wrong connection.
  *
  * Slots are taken without a lock. A CPU searches the set, reserves a slot, and then increments the set's counter. If
  * the counter shows that another CPU has reserved a slot since the search began, the first CPU releases its slot,
@@ -21,7 +20,7 @@
 
 #define SLOT_BITS 4
 #define NO_SLOT -1
-#define PORT_VACANT (PORT_RESERVED - 1) /* an invalid flow id */
+#define PORT_VACANT (PORT_RESERVED - 1) /* the flow id of a vacant slot; no flow has this id */
 
 union slot_word {
 	struct port_slot slot;
@@ -67,8 +66,8 @@ static __always_inline struct port_key port_key_of(const struct flow *flow)
 }
 
 /*
- * Whether a record has the key's target and source port. The source address is compared separately, because that needs
- * a lookup.
+ * Whether a flow has the key's target and source port. The caller compares the source address, because that needs a map
+ * lookup.
  */
 static __always_inline bool has_ports(const struct flow *flow, const struct port_key *key)
 {
@@ -76,7 +75,7 @@ static __always_inline bool has_ports(const struct flow *flow, const struct port
 			   (flow->source_port ^ key->source_port) | (flow->protocol ^ key->protocol) |
 			   (flow->family ^ key->family);
 
-	barrier_var(difference); /* leaves the verifier only one branch to follow */
+	barrier_var(difference); /* keeps the compiler from splitting the test into several branches for the verifier */
 	return !difference;
 }
 
@@ -94,8 +93,8 @@ static __always_inline bool has_source(const struct flow *flow, const __be32 *vi
 }
 
 /*
- * The position of the slot that is tried first. A position has the set's index in its high bits, and the slot's index
- * in the low SLOT_BITS.
+ * Returns the position of the slot that is tried first for this key. A position has the set's index in its high bits,
+ * and the slot's index in its low SLOT_BITS bits.
  */
 static __always_inline __u32 port_home(const struct settings *settings, const struct port_key *key)
 {
@@ -125,7 +124,7 @@ static __always_inline union slot_word slot_read(struct port_set *set, __u32 pos
 	return (union slot_word){ .word = READ_ONCE(slot_in(set, position)->word) };
 }
 
-/* The record that holds a slot; NULL if the slot is vacant or reserved. */
+/* Returns the flow that currently uses a slot, or NULL if the slot is vacant or only reserved. */
 static __always_inline struct flow *slot_holder(struct port_slot slot)
 {
 	struct flow *flow = slot.port ? flow_at(slot.flow) : NULL;
@@ -133,7 +132,9 @@ static __always_inline struct flow *slot_holder(struct port_slot slot)
 	return flow && !is_in(STATE(FLOW_NONE) | REPLACED, flow->state) && flow->source_port == slot.port ? flow : NULL;
 }
 
-/* The lookup of the fast path: the id of the record that probably has this key, which the caller must check. */
+/*
+ * A quick lookup for the fast path. Returns the id of the flow that probably has this key; the caller must verify it.
+ */
 static __always_inline __u32 port_guess(const struct settings *settings, const struct port_key *key)
 {
 	__u32 home = port_home(settings, key), id = 0;
@@ -149,15 +150,15 @@ static __always_inline __u32 port_guess(const struct settings *settings, const s
 	for (int i = 0; i < PORT_SLOTS; i++) {
 		__s32 is_same = ((__s32)(set->slots[i].port ^ key->source_port) - 1) >> 31;
 
-		barrier_var(is_same); /* otherwise the compiler turns this into a branch */
+		barrier_var(is_same); /* keeps the compiler from turning the mask into a branch */
 		id |= set->slots[i].flow & is_same;
 	}
 	return id;
 }
 
 /*
- * The position of the slot whose record has this key, even if that flow has just ended. Failing that, it returns a reserved slot
- * with the key's port, then a vacant one with that port, and else NO_SLOT.
+ * Returns the position of the slot whose flow has this key, even if that flow has just ended. If there is none, returns
+ * a reserved slot with the key's port, or else a vacant slot with that port, or else NO_SLOT.
  */
 __noinline int port_search(struct port_key *key)
 {
@@ -191,8 +192,8 @@ __noinline int port_search(struct port_key *key)
 #define TIME_WAIT_SECONDS 120 /* TIME-WAIT lasts 60 s on Linux and the BSDs, and 120 s on Windows */
 
 /*
- * The clock for the low bits of port_slot.rest. It wraps after about two hours, so a port may wrongly seem to be in
- * TIME-WAIT.
+ * Returns the coarse time that is stored in the low bits of port_slot.rest. This clock wraps after about two hours, so
+ * a long-unused port may briefly appear to be in TIME-WAIT again.
  */
 static __always_inline __u32 time_wait_clock(const struct settings *settings)
 {
@@ -224,7 +225,8 @@ __noinline enum slot_use slot_use(__u64 word)
 }
 
 /*
- * Finds a vacant slot, starting at the home slot. The slot of a port in TIME-WAIT is taken only if there is no other.
+ * Finds a vacant slot in the set, starting at position "home". A slot that remembers a port in TIME-WAIT is used only
+ * as a last resort.
  */
 static __always_inline int port_vacancy(struct port_set *set, __u32 home)
 {
@@ -245,8 +247,8 @@ static __always_inline int port_vacancy(struct port_set *set, __u32 home)
 }
 
 /*
- * Reserves the slot for a key, and returns its position. NO_SLOT if a flow other than the one with this id has the key, if the set is
- * full, or if another CPU won the race. After a success, port_publish() must follow.
+ * Reserves a slot for a key, and returns its position. The caller must then call port_publish(). Returns NO_SLOT if the
+ * key belongs to a flow other than "id", if the set is full, or if another CPU won the race.
  */
 __noinline int port_reserve(struct port_key *key, __u32 id)
 {
@@ -258,7 +260,7 @@ __noinline int port_reserve(struct port_key *key, __u32 id)
 
 	if (!key || !set)
 		return NO_SLOT;
-	/* An atomic read, because it must come before the search on every architecture. */
+	/* Read the counter atomically, so that no CPU architecture reorders the read after the search. */
 	reservations = __sync_val_compare_and_swap(&set->reservations, 0, 0);
 	position = port_search(key);
 	if (position < 0)
@@ -281,7 +283,7 @@ __noinline int port_reserve(struct port_key *key, __u32 id)
 	return NO_SLOT;
 }
 
-/* Points a reserved slot at the record of its flow. With NO_FLOW the slot is vacant again. */
+/* Stores a flow's id in the slot that was reserved for it. If id is NO_FLOW, releases the slot instead. */
 static __always_inline void port_publish(__u32 position, int id)
 {
 	struct port_set *set = port_set_of(position);

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Endpoint probes detect TCP flows whose FIN or RST went through a peer that never reported it. That happens just before the peer
- * dies, or while the cluster is split. Such a flow would count against its target for hours.
+ * Endpoint probes work like TCP keepalive probes. They detect TCP flows whose FIN or RST went through a peer that never
+ * reported it, because the peer died or the cluster was split. Such a flow would otherwise count as an open connection
+ * of its target for hours.
  *
- * A flow that may be affected is marked in flow.probes. Once it is idle, expiry asks the node to send an empty segment to both endpoints, because a
- * timer cannot send packets. An endpoint without a socket answers with an RST, which closes the flow like any other RST. deleted.h uses
- * the same probes. The guard probes of mode/proxy_guard.h are unrelated: they replace a client's packet, and keep no state here.
+ * A flow that may be affected is marked in flow.probes. Once the flow is idle, the expiry timer asks user space to send
+ * an empty segment to both endpoints, because a BPF timer cannot send packets. An endpoint without a socket answers
+ * with an RST, which closes the flow like any other RST. deleted.h uses the same probes. The guard probes of
+ * mode/proxy_guard.h are unrelated: they replace a client's packet, and keep no state here.
  */
 #ifndef WEIR_FLOW_PROBE_H
 #define WEIR_FLOW_PROBE_H
@@ -14,7 +16,7 @@
 
 #define PROBE_TRIES 3
 
-/* Marks a flow that was taken over from a peer. */
+/* Schedules keepalive probes for a TCP flow that was taken over from a peer. */
 static __always_inline void probe_inherited(struct flow *flow)
 {
 	if (flow->protocol == IPPROTO_TCP)
@@ -22,8 +24,8 @@ static __always_inline void probe_inherited(struct flow *flow)
 }
 
 /*
- * Restarts the probes of an inherited flow that has seen a FIN or RST. The flow may have missed the other endpoint's
- * FIN before it was taken over, even if both endpoints have answered a probe since.
+ * Schedules new keepalive probes when a flow that was taken over from a peer sees a FIN or RST. The other endpoint's
+ * FIN may have gone through that peer, and earlier probes cannot have revealed such a half-closed connection.
  */
 static __always_inline void probe_again_if_inherited(struct flow *flow)
 {
@@ -32,8 +34,8 @@ static __always_inline void probe_again_if_inherited(struct flow *flow)
 }
 
 /*
- * Requests the first probe of a deleted flow immediately. The endpoints are reset only in response to a segment, and
- * the probe makes them send one.
+ * Requests a keepalive probe for a deleted flow at once. The probe makes the endpoints send a segment, whose sequence
+ * numbers are needed to reset the connection.
  */
 static __always_inline void probe_deleted(__u32 id, struct flow *flow)
 {
@@ -50,9 +52,9 @@ static __always_inline void probe_cancel(struct flow *flow)
 }
 
 /*
- * Asks the node for a probe if one is due, and returns whether it did. The three probes are due after one, two and
- * three seconds of idle time. Without these delays they would be sent in a burst, because expiry walks a small table
- * many times a second.
+ * Asks user space to send a keepalive probe if one is due, and returns whether it did. The three probes are due after
+ * one, two and three seconds of idle time. Without these delays they would be sent in a burst, because the expiry timer
+ * scans a small table many times a second.
  */
 static __always_inline bool probe_if_due(__u32 id, struct flow *flow, const struct settings *settings)
 {

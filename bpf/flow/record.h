@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Inserts, reads, writes and frees records under their bucket's lock. Half-open flows and shadows are always handled this way, on a
- * copy in a struct flow_entry. A record is searched without the lock and compared again with it, so the lock is held briefly.
+ * Inserts, reads, writes and frees flow records under their bucket's lock. Half-open and replicated flows are always
+ * changed this way, by working on a copy in a struct flow_entry. To keep the lock brief, a record is found without the
+ * lock and only verified under it.
  */
 #ifndef WEIR_FLOW_RECORD_H
 #define WEIR_FLOW_RECORD_H
@@ -12,8 +13,8 @@
 #include "flow/state.h"
 
 /*
- * Copies the record at entry->id if it has the entry's key. With refresh, it also restarts a half-open flow's timeout
- * and updates its LRU stamp.
+ * Copies the record at entry->id into the entry, if the record matches the entry's key. If "refresh" is set, also
+ * restarts a half-open flow's timeout and updates its LRU stamp.
  */
 __noinline bool record_copy(struct flow_entry *entry, enum direction direction, __u32 states, bool refresh)
 {
@@ -62,13 +63,15 @@ static __always_inline bool record_peek(struct flow_entry *entry, enum direction
 	return record_fetch(entry, direction, states, false);
 }
 
-/* Writes the entry over a record that has the same addresses and ports. Needs the bucket's lock. */
+/*
+ * Overwrites a record with the entry, which has the same addresses and ports. The caller must hold the bucket's lock.
+ */
 static __always_inline void record_overwrite(struct flow_bucket *bucket, __u64 way, const struct flow_entry *entry)
 {
 	const __u32 first = offsetof(struct flow, seen);
 	struct flow *flow = &bucket->flows[way];
 
-	/* Another CPU may have seen the SYN-ACK since the entry was read, and that must not be undone. */
+	/* Do not undo the state change if another CPU has seen the SYN-ACK since the entry was read. */
 	if (entry->flow.state == FLOW_SYN_SENT && flow->state == FLOW_SYN_RECEIVED)
 		return;
 	flow->target = entry->flow.target;
@@ -78,7 +81,10 @@ static __always_inline void record_overwrite(struct flow_bucket *bucket, __u64 w
 	__sync_lock_test_and_set((__u64 *)flow, flow_word(&entry->flow));
 }
 
-/* Writes the entry to the record at entry->id, if that is still the same flow and in one of these states. */
+/*
+ * Writes the entry to the record at entry->id, provided that the record is still the same flow and is in one of these
+ * states.
+ */
 __noinline bool record_store(struct flow_entry *entry, __u32 states)
 {
 	struct flow_bucket *bucket = entry && entry->id >= 0 ? bucket_of(entry->id) : NULL;
@@ -113,7 +119,10 @@ __noinline bool record_store(struct flow_entry *entry, __u32 states)
 	return true;
 }
 
-/* Writes an entry back to its record, which is in one of these states. FLOW_NONE frees it. False if the record is gone. */
+/*
+ * Writes an entry back to its record, which must be in one of these states. If the entry's state is FLOW_NONE, frees
+ * the record instead. Returns false if the record no longer exists.
+ */
 static __always_inline bool record_write(struct flow_entry *entry, __u32 states)
 {
 	if (record_store(entry, states))
@@ -122,14 +131,14 @@ static __always_inline bool record_write(struct flow_entry *entry, __u32 states)
 	return record_store(entry, states);
 }
 
-/* Applies an event to a half-open flow that was read into the entry. */
+/* Applies an event to the entry, a copy of a half-open flow, and writes the entry back to the table. */
 static __always_inline void half_open_change(struct flow_entry *entry, enum flow_event event)
 {
 	entry_apply(entry, event, 0);
 	record_write(entry, HALF_OPEN);
 }
 
-/* Frees the half-open flow or the shadow with the entry's client and VIP. False if there is none. */
+/* Frees the half-open or replicated flow that has the entry's client and VIP. Returns false if there is none. */
 static __always_inline bool record_remove(struct flow_entry *entry, __u32 states)
 {
 	entry_apply(entry, ON_REMOVE, 0);
@@ -137,8 +146,8 @@ static __always_inline bool record_remove(struct flow_entry *entry, __u32 states
 }
 
 /*
- * Frees a record unless its first word or its "seen" time has changed. Returns its owner field, or -1 if it was not
- * freed.
+ * Frees a record, provided that its first 8 bytes still equal "word" and its timestamp still equals "seen". Returns the
+ * record's flow.owner, or -1 if the record was not freed.
  */
 static __always_inline int record_free(__u32 id, __u64 word, __u32 seen)
 {
@@ -190,7 +199,10 @@ static __always_inline void count_victim(struct victim victim)
 		count_reason(REASON_HALF_OPEN_EVICTED);
 }
 
-/* Puts the entry into a vacancy. Returns false if another CPU has changed the bucket since the vacancy was found. */
+/*
+ * Stores the entry at the position "id", and evicts any flow that is there. Returns false if the bucket's insert count
+ * no longer equals "inserts", because another CPU has changed the bucket.
+ */
 static __always_inline bool fill_vacancy(struct flow_bucket *bucket, struct flow_entry *entry, __u32 id, __u32 inserts,
 					 const struct settings *settings)
 {
@@ -221,7 +233,7 @@ static __always_inline bool fill_vacancy(struct flow_bucket *bucket, struct flow
 	return true;
 }
 
-/* fill_vacancy() as a global function. */
+/* A non-inlined wrapper of fill_vacancy(). */
 __noinline bool record_put(struct flow_entry *entry, __u32 id, __u32 inserts)
 {
 	const struct settings *settings = settings_find();
@@ -231,8 +243,8 @@ __noinline bool record_put(struct flow_entry *entry, __u32 id, __u32 inserts)
 }
 
 /*
- * Inserts the entry into its home bucket, unless the client's port may have another record. If false is returned, use
- * record_insert().
+ * A quick insertion for a client address and port that have no record yet. Returns false if they may have one, or if
+ * the bucket is full. The caller must then use record_insert().
  */
 __noinline bool record_insert_first(struct flow_entry *entry)
 {
@@ -243,7 +255,8 @@ __noinline bool record_insert_first(struct flow_entry *entry)
 
 	if (!bucket || !settings)
 		return false;
-	inserts = READ_ONCE(bucket->inserts); /* it must be read before the tags, see bucket_put() */
+	/* Read the insert count before the tags, so that a concurrent insertion is detected; see bucket_put(). */
+	inserts = READ_ONCE(bucket->inserts);
 	bucket = load_after(inserts, bucket);
 	if (bucket->overflowed || tagged_ways(bucket, entry->home.tag))
 		return false;
@@ -274,9 +287,9 @@ __noinline bool vacancy_find(struct flow_entry *entry, struct vacancy *vacancy)
 }
 
 /*
- * The states to search for a duplicate before this flow is inserted. UDP includes confirmed flows, because another CPU
- * may have confirmed the flow since the first lookup, and a duplicate could get a different target or source port. TCP
- * does not, because a SYN may open a second flow beside a confirmed one.
+ * Returns the states in which to look for a duplicate before this flow is inserted. For UDP they include the confirmed
+ * states, because another CPU may have confirmed the flow since the first lookup, and a duplicate could get a different
+ * target or source port. For TCP they do not, because a SYN may open a second flow beside a confirmed one.
  */
 static __always_inline __u32 existing_states(const struct flow *flow)
 {
@@ -286,8 +299,8 @@ static __always_inline __u32 existing_states(const struct flow *flow)
 #define INSERT_TRIES 16 /* a try fails only if another CPU has changed the same bucket meanwhile */
 
 /*
- * Inserts the entry into the table. The vacancy is chosen before the search for duplicates, so that record_put() fails
- * if another CPU inserts a duplicate after that search.
+ * Inserts the entry into the table. The position is chosen before the search for duplicates. If another CPU inserts a
+ * duplicate after that search, record_put() sees that the bucket has changed and fails.
  */
 __noinline enum insert_result record_insert(struct flow_entry *entry)
 {

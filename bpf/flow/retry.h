@@ -4,9 +4,9 @@
  * retransmits.
  *
  * In FLOW_SYN_SENT, the highest four bits of flow.retries count the retries that are left, and two fields of 14 bits
- * hold the last two targets that were tried. The client never sees a refusal: output/retry.h replaces it with the
- * client's SYN, from a copy in a small cache. If that copy is gone, the retry happens when the client retransmits the
- * SYN.
+ * hold the last two targets that were tried. The client does not see a target's refusal: output/retry.h replaces the
+ * refusal with a cached copy of the client's SYN. If the cache has lost that copy, the retry happens when the client
+ * retransmits the SYN.
  */
 #ifndef WEIR_FLOW_RETRY_H
 #define WEIR_FLOW_RETRY_H
@@ -43,8 +43,8 @@ static __always_inline bool was_tried(__u32 retries, __u32 target)
 }
 
 /*
- * Whether a retransmitted SYN must go to another target. Unless the target has refused it, a SYN within half a second
- * of the first is treated as a mere duplicate.
+ * Whether a retransmitted SYN must go to another target. This is the case if the target has refused the first SYN, or
+ * has not answered for half a second. An earlier SYN is treated as a mere duplicate.
  */
 static __always_inline bool is_retry_due(const struct flow *flow, const struct settings *settings)
 {
@@ -71,7 +71,8 @@ static __always_inline struct saved_syn *saved_syn_of(const struct flow_entry *e
 }
 
 /*
- * The seed of the checksum, which detects a saved SYN that belongs to another flow or was written by two CPUs at once.
+ * Returns the initial value for a saved SYN's checksum. The checksum detects a saved SYN that belongs to another flow,
+ * or that two CPUs wrote at once.
  */
 static __always_inline __u32 saved_syn_seed(const struct flow_entry *entry)
 {
@@ -96,8 +97,8 @@ __noinline int syn_save(hook_context *context, struct packet *packet, struct flo
 	for (__u32 i = 0; i < SYN_WORDS; i++) {
 		const __u32 *word = words + i;
 
-		barrier_var(
-			word); /* prevents the compiler from bounds-checking one pointer and reading through another */
+		/* Keep the compiler from checking the bounds of one pointer and reading through another. */
+		barrier_var(word);
 		if (i >= length || (const void *)(word + 1) > end)
 			break;
 		sum += saved->header[i] = *word;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Shadows are replicas of the flows that peers own. A packet of such a flow arrives here if its owner is dead or the
- * route has changed. A shadow's target is looked up by its address, because target indices differ between nodes and
+ * A shadow is the replica of a flow that a peer owns. Packets of such a flow arrive at this node if the peer is dead or
+ * the route has changed. A shadow's target is looked up by its address, because target indices differ between nodes and
  * change over time.
  */
 #ifndef WEIR_FLOW_SHADOW_H
@@ -10,7 +10,10 @@
 #include "flow/record.h"
 #include "select/listener.h"
 
-/* Whether the flow's listener keeps the client's destination port for some of its targets. */
+/*
+ * Whether the flow's listener has several ports, so that a target without its own port gets the client's destination
+ * port.
+ */
 static __always_inline bool listener_keeps_port(const struct flow_entry *entry)
 {
 	const struct service *service =
@@ -20,8 +23,8 @@ static __always_inline bool listener_keeps_port(const struct flow_entry *entry)
 }
 
 /*
- * Infers from the listener whether a shadow began with a PROXY header. Peers do not report that, but mode/proxy_guard.h
- * must know it.
+ * Sets a replicated flow's PROXY protocol flag from its listener's configuration. Peers do not replicate this flag, but
+ * the checks in mode/proxy_guard.h need it.
  */
 static __always_inline void shadow_infer_header(struct flow_entry *entry)
 {
@@ -33,8 +36,9 @@ static __always_inline void shadow_infer_header(struct flow_entry *entry)
 }
 
 /*
- * Sets a shadow's target index on this node, and returns false if this node has no such target. A target without a port
- * uses the VIP's port. If another target at the same address has exactly that port, the listener decides between them.
+ * Looks up the local index of a replicated flow's target, and returns false if this node has no such target. Two
+ * targets can match: one with the flow's port, and one that has no port and so uses the VIP's port. The second is
+ * preferred if the listener has several ports.
  */
 __noinline bool shadow_resolve_target(struct flow_entry *entry)
 {
@@ -60,7 +64,7 @@ __noinline bool shadow_resolve_target(struct flow_entry *entry)
 	return true;
 }
 
-/* Whether the table may have a shadow of the entry's client. A node without peers never searches. */
+/* Whether the table may have a replicated flow for the entry's client. Always false if no flows are replicated here. */
 static __always_inline bool may_have_shadow(const struct flow_entry *entry)
 {
 	const struct shadow_state *state = entry->states & SHADOWED ? shadow_state_find() : NULL;
@@ -68,7 +72,10 @@ static __always_inline bool may_have_shadow(const struct flow_entry *entry)
 	return state && READ_ONCE(state->all) > 0;
 }
 
-/* Reads the shadow with the entry's key, if there is one whose target this node has. */
+/*
+ * Copies the replicated flow with the entry's key into the entry. Returns false if there is none, or if its target is
+ * unknown on this node.
+ */
 static __always_inline bool shadow_read(struct flow_entry *entry, enum direction direction)
 {
 	return may_have_shadow(entry) && record_peek(entry, direction, SHADOWED) && shadow_resolve_target(entry);

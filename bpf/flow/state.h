@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The states of a flow. flow_next() is the only function that derives one state from another. A flow begins as SYN_SENT, PICKED_UP or
- * UDP_NEW by a packet, or as SHADOWED by a peer's report. abi/flow.h describes each state.
+ * The state machine of a flow. flow_next() is the only function that derives one state from another. A flow that a
+ * packet opens begins in SYN_SENT, PICKED_UP or UDP_NEW. A flow that a peer replicates begins in SHADOWED. abi/flow.h
+ * describes each state.
  *
- * "Confirmed" is ESTABLISHED, CLOSING or SILENT (idle beyond its timeout). "Half open" includes PICKED_UP (first seen in mid-stream)
- * and GUEST (validated, but the table is full). REPLACED is any confirmed flow that has ended, and waits for expiry to free its record.
+ * "Confirmed" means ESTABLISHED, CLOSING or SILENT (idle beyond its timeout). "Half open" includes PICKED_UP (first
+ * seen in mid-stream) and GUEST (validated, but the table is full). A REPLACED flow has ended, and waits for the expiry
+ * timer to free its record.
  *
  *   from                     event                                                         to
  *   half open except GUEST   ON_SYN_ACK         the target accepts                         SYN_RECEIVED
@@ -28,9 +30,10 @@
  *
  * ON_FLAGS and ON_REOPENING_ENDED change only flags. Half-open flows also end by timeout or eviction.
  *
- * Sequence numbers are not tracked, because that would cost a write for each packet. So a client's FIN or RST may be forged, and must
- * not move a connection to another target. By itself, a client's RST only sets a flag. CLOSING only shortens the timeout. A SYN
- * replaces a flow at once only with FLOW_CLOSED_BY_TARGET, which needs a packet that came from the target's side.
+ * Sequence numbers are not tracked, because that would cost a write for each packet. So a client's FIN or RST may be
+ * forged, and must not move a connection to another target. For that reason, a client's RST alone only sets a flag, and
+ * CLOSING only shortens the timeout. A SYN replaces a flow at once only if the flow has FLOW_CLOSED_BY_TARGET, which
+ * only a packet from the target can set.
  */
 #ifndef WEIR_FLOW_STATE_H
 #define WEIR_FLOW_STATE_H
@@ -63,7 +66,7 @@ enum flow_event {
 	ON_FORGET,
 };
 
-/* What a FIN or RST does to a confirmed flow. */
+/* The event and the flags that a FIN or RST applies to a confirmed flow. */
 struct closing {
 	enum flow_event event;
 	__u32 flags;
@@ -77,8 +80,8 @@ static __always_inline __u64 transition(__u64 word, __u32 from, __u8 to, __u8 fl
 }
 
 /*
- * Returns a record's first word (flow/word.h) after an event, with the flags in "added" set. An event that the state
- * does not allow changes nothing.
+ * Computes a state transition. "word" is a record's first 8 bytes (flow/word.h), and the result is their value after
+ * the event, with the flags in "added" set. An event that the current state does not allow changes nothing.
  */
 static __always_inline __u64 flow_next(__u64 word, enum flow_event event, __u8 added)
 {
@@ -134,7 +137,7 @@ static __always_inline __u64 flow_next(__u64 word, enum flow_event event, __u8 a
 	return word;
 }
 
-/* Applies an event to the copy of a record. record_write() stores it. */
+/* Applies an event to the entry, which is a copy of a record. Call record_write() to store the change in the table. */
 static __always_inline void entry_apply(struct flow_entry *entry, enum flow_event event, __u8 added)
 {
 	__u64 word = flow_next(flow_word(&entry->flow), event, added);
@@ -144,9 +147,9 @@ static __always_inline void entry_apply(struct flow_entry *entry, enum flow_even
 }
 
 /*
- * Whether a flow with this first word is an open connection. Limits, drains and every count that users see follow this
- * definition, which StoredFlow.isOpen() repeats in Java. A TCP connection may be idle for a long time and still be
- * open.
+ * Whether a flow is an open connection, judging by the state and flags in "word". An idle TCP connection still counts
+ * as open. Connection limits, draining and all counts that users see use this definition, which StoredFlow.isOpen()
+ * repeats in Java.
  */
 static __always_inline bool is_open(const struct flow *flow, __u64 word)
 {
@@ -156,22 +159,22 @@ static __always_inline bool is_open(const struct flow *flow, __u64 word)
 }
 
 /*
- * Whether the client has closed a direct server return flow. The target's packets bypass this host, and may continue
- * for a long time.
+ * Whether the client has closed a direct server return flow. The target may keep sending for a long time, but this host
+ * cannot see that.
  */
 static __always_inline bool is_closed_unseen(const struct flow *flow, __u64 word)
 {
 	return flow->mode & MODE_DSR && flags_of(word) & FLOW_FIN_CLIENT;
 }
 
-/* Whether these flags, which a peer has reported, are those of a flow in FLOW_CLOSING. */
+/* Whether these flags, which a peer has reported, mean that the flow is in FLOW_CLOSING. */
 static __always_inline bool flags_mean_closing(const struct flow *flow, __u8 flags)
 {
 	return flags & FLOW_CLOSED_BY_TARGET ||
 	       (flags & FLOW_FIN_TARGET && flags & (flow->mode & MODE_DSR ? FLOW_RESET : FLOW_RESET | FLOW_FIN_CLIENT));
 }
 
-/* How many source ports a flow in this state makes unavailable to new flows: 0 or 1. */
+/* Returns 1 if the flow, in this state, keeps new flows from using its source port, and 0 otherwise. */
 static __always_inline int ports_held(const struct flow *flow, __u8 state)
 {
 	return flow->source_port && state == FLOW_ESTABLISHED;
@@ -202,9 +205,10 @@ static __always_inline void account_change(__u32 id, struct flow *flow, __u8 fro
 #define CHANGE_TRIES 4 /* a try fails only if another CPU has changed the same flow meanwhile */
 
 /*
- * The compare-and-swap of flow_change(). Returns 0 if nothing changed. Otherwise bits 0 to 7 have the old state, bits 8
- * to 15 the new one, bits 16 and 17 is_open() before and after, and bits 24 to 31 the flags that have changed. It is a
- * global function, so that the verifier checks the accounting once and not for each event.
+ * Performs the compare-and-swap for flow_change(). Returns 0 if nothing changed. Otherwise the result has the old state
+ * in bits 0 to 7, the new state in bits 8 to 15, the old and new is_open() in bits 16 and 17, and the changed flags in
+ * bits 24 to 31. This function is global, so that the verifier checks the caller's accounting once and not for each
+ * event.
  */
 __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 added)
 {
@@ -213,13 +217,16 @@ __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 
 
 #pragma clang loop unroll(disable)
 	for (int i = 0; flow && i < CHANGE_TRIES; i++) {
-		barrier_var(event); /* otherwise the compiler precomputes all cases on the stack */
+		barrier_var(event); /* keeps the compiler from precomputing the results of all events on the stack */
 		barrier_var(added);
 		current = flow_word(flow);
 		next = flow_next(current, event, added);
 		if (next == current || !same_client(current, word) || !is_in(CONFIRMED | REPLACED, state_of(current)))
 			break;
-		if (event == ON_ACTIVE) /* before the swap, or expiry could make the flow silent again */
+		/*
+		 * Refresh the timestamp before the swap, or the expiry timer could put the flow back into FLOW_SILENT.
+		 */
+		if (event == ON_ACTIVE)
 			flow->seen = jiffies();
 		if (__sync_val_compare_and_swap((__u64 *)flow, current, next) == current)
 			return flags_of(current ^ next) << 24 | is_open(flow, next) << 17 |
@@ -229,9 +236,9 @@ __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 
 }
 
 /*
- * Applies an event to a confirmed flow. word is the record's first word as the caller's lookup saw it. If the record has been reused
- * for another client since, nothing changes. If several CPUs end a flow at once, only one counts the end. Returns the previous
- * state, or FLOW_NONE if nothing changed.
+ * Applies an event to a confirmed flow. Returns the previous state, or FLOW_NONE if nothing changed. "word" is the
+ * record's first 8 bytes as the caller's lookup saw them. If the record has been reused for another client since then,
+ * nothing changes. If several CPUs end a flow at once, only one of them counts the end.
  */
 __noinline enum flow_state flow_change(__u32 id, __u64 word, enum flow_event event, __u32 added)
 {
@@ -251,8 +258,8 @@ __noinline enum flow_state flow_change(__u32 id, __u64 word, enum flow_event eve
 }
 
 /*
- * Whether an operator has ended this TCP flow while one end could still send. The record is kept, because otherwise the
- * next packet would be adopted mid-stream as a new flow.
+ * Whether an operator has ended this TCP flow while an endpoint could still send. The record of such a flow is kept,
+ * because the connection's next packet would otherwise be adopted mid-stream as a new flow.
  */
 static __always_inline bool was_deleted(const struct flow *flow, __u64 word)
 {

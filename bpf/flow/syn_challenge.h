@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Protects the source ports of real handshakes from a flood of forged SYNs. A target has few source ports, and a flood
- * would reassign each of them before a distant client can complete its handshake.
+ * Protects the source ports of real handshakes from a flood of forged SYNs. Full NAT has a limited number of source
+ * ports per target, and a flood would reassign each of them before a distant client can complete its handshake.
  *
- * So a SYN takes the port of a recent half-open flow only if its source address is verified. Any other SYN gets a
- * challenge: an ACK with a secret number, as if from a socket in TIME-WAIT. A real client answers with an RST that has
- * this number (RFC 9293 section 3.10.7.3), and sends its SYN again. Nothing is stored until that RST arrives.
+ * So a SYN may take the port of a recent half-open flow only if the SYN's source address is verified. Any other SYN
+ * gets a challenge: an ACK with a secret number, as if from a socket in TIME-WAIT. A real client answers with an RST
+ * that has this number (RFC 9293 section 3.10.7.3), and sends its SYN again. Nothing is stored until that RST arrives.
  */
 #ifndef WEIR_FLOW_SYN_CHALLENGE_H
 #define WEIR_FLOW_SYN_CHALLENGE_H
@@ -14,7 +14,7 @@
 
 #define PROOF_SECONDS 64 /* an address stays verified for one to two periods of this length */
 
-/* The acknowledgment number of the challenge for a client's packet. */
+/* Returns the secret acknowledgment number with which this client's SYN is challenged. */
 __noinline int challenge_number(struct flow_key *key)
 {
 	const struct settings *settings = settings_find();
@@ -30,8 +30,8 @@ __noinline int challenge_number(struct flow_key *key)
 }
 
 /*
- * Returns the word that records whether a client address is verified. *present is set to the value that means "verified
- * in the current period". That value increases by one with each period.
+ * Returns a pointer to the field that records whether a client address has answered a SYN challenge. Sets *present to
+ * the value that this field has if the client answered in the current period. That value increases by one per period.
  */
 static __always_inline __u32 *proof_find(const __be32 *address, __u32 *present, const struct settings *settings)
 {

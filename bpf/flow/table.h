@@ -1,15 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The layout of the flow table. Packets contain the client's address and port, or flow/port_index.h supplies them. Their hash selects a
- * bucket, a position ("way") in it and a tag, so most packets read one cache line (two for IPv6) and the others search the bucket's tags. If a bucket is full of
- * confirmed flows, new ones overflow into the next. A flow's id is its bucket and way, and never changes.
+ * The layout of the flow table. The table is keyed by a hash of the client's address and port. Every packet contains
+ * these, except for a full-NAT reply, for which flow/port_index.h supplies them. The hash selects a bucket, a preferred
+ * position ("way") in the bucket, and a 16-bit tag. Most flows are at their preferred position, so a lookup reads one
+ * cache line, or two for IPv6. Other flows are found by searching the bucket's tags. If a bucket is full of confirmed
+ * flows, new flows overflow into the next bucket. A flow's id consists of its bucket and position, and never changes.
  *
  * Concurrency:
- * - Records are inserted and freed under their bucket's lock. Half-open flows and shadows are also read and changed under it.
- * - Packets of confirmed flows take no lock. Addresses and ports do not change while a flow is confirmed, but the record may be
- *   freed and reused. So a reader loads the first word before and after the rest, see flow_is_unchanged().
- * - The state and flags of a confirmed flow change by compare-and-swap, see flow_change().
- * - Any CPU may write the other fields of a confirmed flow. Each is a single word, and concurrent writers agree on its value.
+ * - Records are inserted and freed under their bucket's lock. Half-open and replicated flows are also read and changed
+ *   under that lock.
+ * - Packets of confirmed flows take no lock. Addresses and ports do not change while a flow is confirmed, but the
+ *   record may be freed and reused. So a reader loads the record's first 8 bytes both before and after the other
+ *   fields; see flow_is_unchanged().
+ * - The state and flags of a confirmed flow change by compare-and-swap; see flow_change().
+ * - Any CPU may write the other fields of a confirmed flow. Each is a single word, and concurrent writers agree on its
+ *   value.
  */
 #ifndef WEIR_FLOW_TABLE_H
 #define WEIR_FLOW_TABLE_H
@@ -21,10 +26,13 @@
 #define BUCKETS_TRIED 16 /* the most buckets searched per flow; the number of buckets is a multiple of this */
 #define NO_FLOW -1
 
-/* The tag of a way that holds the IPv6 addresses of the flow in the previous way. */
+/* The tag of a position that holds no record, but the IPv6 addresses of the flow in the previous position. */
 #define TAG_V6_ADDRESSES 1
 
-/* Hashes a client's address and port to a bucket, a tag and a way. FlowBuckets computes the same bucket in Java. */
+/*
+ * Hashes a client's address and port to a bucket, a tag and a preferred position ("way") in the bucket. The Java class
+ * FlowBuckets computes the same bucket.
+ */
 static __always_inline struct flow_home flow_home(const struct settings *settings, __u8 family, const __be32 *client,
 						  __be16 port, __u8 protocol)
 {
@@ -65,13 +73,16 @@ static __always_inline __u64 way_of(__u32 id)
 	return at_most(id & ((1 << WAY_BITS) - 1), FLOW_WAYS - 1);
 }
 
-/* Rounds a way, or the way of a flow id, down to an even one. The result is clamped for the verifier. */
+/* Returns the first position of the even-odd pair that contains this position or flow id, clamped for the verifier. */
 static __always_inline __u64 pair_of(__u32 way)
 {
 	return at_most(way & ((1 << WAY_BITS) - 2), FLOW_WAYS - 2);
 }
 
-/* The way for a flow whose home way is taken: the neighbouring one, or for IPv6 the neighbouring pair. */
+/*
+ * Returns the position to try if a flow's preferred position is taken: the neighbouring position, or for IPv6 the
+ * neighbouring pair of positions.
+ */
 static __always_inline __u64 second_way(__u32 home, __u8 family)
 {
 	return family == FAMILY_V6 ? pair_of(home ^ 2) : way_of(home ^ 1);
@@ -85,8 +96,8 @@ static __always_inline struct flow *flow_at(__u32 id)
 }
 
 /*
- * The addresses of the flow in a way. Valid only if the flow has an IPv6 address; otherwise this cache line belongs to
- * another flow.
+ * Returns the full addresses of the flow at position "way". The result is valid only if the flow has an IPv6 address;
+ * otherwise that cache line belongs to another flow.
  */
 static __always_inline const struct flow_addresses *addresses_in(const struct flow_bucket *bucket, __u32 way)
 {
@@ -104,7 +115,7 @@ static __always_inline __u8 target_family(const struct flow *flow)
 	return tunnel_of(flow).family ?: flow->family;
 }
 
-/* FAMILY_V6 if a record has any IPv6 address, and so takes two ways. */
+/* Returns FAMILY_V6 if the client or the target is IPv6. Such a record takes two positions in its bucket. */
 static __always_inline __u8 record_family(const struct flow *flow)
 {
 	return flow->family == FAMILY_V6 ? FAMILY_V6 : target_family(flow);
@@ -124,7 +135,10 @@ static __always_inline void source_address(__be32 *address, const struct flow *f
 		address[i] = source ? source->address[i] : vip[i];
 }
 
-/* Loads the cache lines of the tags, of the lock and of one way together, so that their misses overlap. BPF has no prefetch instruction. */
+/*
+ * Prefetches a bucket's tags, its lock and the record at position "way", so that the cache misses overlap. It uses
+ * plain loads, because BPF has no prefetch instruction.
+ */
 static __always_inline void bucket_prefetch(const struct flow_bucket *bucket, __u32 way, __u8 family)
 {
 	(void)READ_ONCE(bucket->tag[0]);
@@ -135,8 +149,8 @@ static __always_inline void bucket_prefetch(const struct flow_bucket *bucket, __
 }
 
 /*
- * Returns a bit set of the ways with this tag, to be read with first_way(). Four tags are compared at once, so way
- * 4*i+j has bit 16*j+i. The way that follows a match may be a false positive.
+ * Returns a bit set of the bucket's positions that have this hash tag; read it with first_way(). Four tags are compared
+ * at once, so position 4*i+j is represented by bit 16*j+i. The position after a match may be a false positive.
  */
 static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16 tag)
 {
@@ -150,16 +164,18 @@ static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16
 
 		ways = ways >> 1 | ((differences - each) & ~differences & each << 15);
 	}
-	return ways >> 8 & 0x007f007f00ff00ffULL; /* drops the two 16-bit fields behind the last tag */
+	return ways >> 8 & 0x007f007f00ff00ffULL; /* masks out the two 16-bit fields that follow the tag array */
 }
 
-/* Returns one way of a non-empty set from tagged_ways(). "ways &= ways - 1" removes that way from the set. */
+/*
+ * Returns one position from a non-empty result of tagged_ways(). "ways &= ways - 1" removes that position from the set.
+ */
 static __always_inline __u64 first_way(__u64 ways)
 {
 	__u64 below = (ways & -ways) - 1;
 	__u32 bit;
 
-	barrier_var(below); /* otherwise the compiler emits a lookup table, which needs another map */
+	barrier_var(below); /* keeps the compiler from emitting a lookup table, which would need another map */
 	below -= below >> 1 & 0x5555555555555555ULL;
 	below = (below & 0x3333333333333333ULL) + (below >> 2 & 0x3333333333333333ULL);
 	bit = ((below + (below >> 4)) & 0x0f0f0f0f0f0f0f0fULL) * 0x0101010101010101ULL >> 56;

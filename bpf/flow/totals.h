@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Counts the packets and bytes of each flow, with SETTINGS_TOTALS. A packet is counted in one word of its flow's
- * record, whose cache line is loaded anyway. Before that word can overflow, its counts are moved to the hash map
- * "totals". Readers add both.
+ * Counts the packets and bytes of each flow, if SETTINGS_TOTALS is set. A packet is counted in a 64-bit field of its
+ * flow's record, whose cache line is loaded anyway. Before that field can overflow, its counts are moved to the hash
+ * map "totals". Readers add the field and the map's element.
  *
- * The word has one half for each direction, the forward one in the low bits. A half has a 10-bit packet count above
- * a 22-bit byte count. The counts are moved when the top bit of any of them is set. That leaves headroom for 32 CPUs to
- * add 64 KiB each meanwhile.
+ * The field's low half is for the forward direction, and its high half is for replies. Each half has a 10-bit packet
+ * count above a 22-bit byte count. The counts are moved when the top bit of any of them is set. That leaves headroom
+ * for 32 CPUs to add 64 KiB each in the meantime.
  */
 #ifndef WEIR_FLOW_TOTALS_H
 #define WEIR_FLOW_TOTALS_H
@@ -16,7 +16,8 @@
 
 #define RECENT_BYTES_BITS 22
 #define RECENT_HALF_FULL 0x8020000080200000ULL
-#define RECENT_PACKET_MAX 0x10000 /* the most bytes that a packet adds to the record; BIG TCP exceeds it */
+/* The most bytes per packet that are counted in the record; the excess of a BIG TCP packet goes to the map. */
+#define RECENT_PACKET_MAX 0x10000
 
 static __always_inline void totals_add_recent(__u64 *packets, __u64 *bytes, __u64 recent)
 {
@@ -26,7 +27,7 @@ static __always_inline void totals_add_recent(__u64 *packets, __u64 *bytes, __u6
 	}
 }
 
-/* Returns a flow's element in the map, and creates it if necessary. NULL if there is no memory. */
+/* Returns a flow's element in the map "totals", and creates it if necessary. Returns NULL if there is no memory. */
 static __always_inline struct flow_totals *totals_reserve(__u32 id)
 {
 	struct flow_totals *known = bpf_map_lookup_elem(&totals, &id);
@@ -41,7 +42,7 @@ static __always_inline struct flow_totals *totals_reserve(__u32 id)
 	return known;
 }
 
-/* Moves the record's counts to the map, and adds the bytes that did not fit into the record. */
+/* Moves the counts from a flow's record to the map "totals", and also adds more_bytes to the map's byte count. */
 __noinline int totals_flush(__u32 id, enum direction direction, __u32 more_bytes)
 {
 	struct flow *flow = flow_at(id);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The first eight bytes of a record are one word: the client's address and port, the state and the flags. One load tells whose
- * record it is, and one compare-and-swap changes the state unless the record has become another flow's.
+ * The first eight bytes of a flow record are accessed as one 64-bit word. They hold the client's address and port, the
+ * state and the flags. So one load identifies the record's client, and one compare-and-swap changes the state only if
+ * the record still belongs to that client.
  */
 #ifndef WEIR_FLOW_WORD_H
 #define WEIR_FLOW_WORD_H
@@ -10,7 +11,7 @@
 
 _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "records are compared by words");
 
-/* Sets of states. */
+/* Bit masks for sets of enum flow_state. */
 #define STATE(state) (1u << (state))
 #define CONFIRMED (STATE(FLOW_ESTABLISHED) | STATE(FLOW_CLOSING) | STATE(FLOW_SILENT))
 #define IN_HANDSHAKE (STATE(FLOW_SYN_SENT) | STATE(FLOW_SYN_RECEIVED))
@@ -36,7 +37,7 @@ static __always_inline __u64 flow_word(const struct flow *flow)
 	return word_at(flow, 0);
 }
 
-/* The client's address and port alone. */
+/* Extracts the client's address and port from a record's first 8 bytes. */
 static __always_inline __u64 client_of(__u64 word)
 {
 	return word << 16 >> 16;

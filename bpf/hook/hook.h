@@ -17,7 +17,7 @@ typedef struct xdp_md hook_context;
 typedef struct __sk_buff hook_context;
 #endif
 
-/* Access to the packet. */
+/* Functions that access the packet. */
 
 /* The length of the whole frame, even if it spans several buffers. */
 static __always_inline __u32 hook_length(hook_context *context);
@@ -31,8 +31,8 @@ static __always_inline bool hook_is_egress(const struct packet *packet);
 static __always_inline bool hook_may_miss_vlan(const struct packet *packet);
 
 /*
- * Whether this hook cannot send the packet to this next hop. TC then processes the packet again from the start, so the
- * caller must not change its flow.
+ * Whether this hook must leave the packet to TC, because it cannot send to this next hop. TC processes the packet again
+ * from the start, so the caller must not change the packet's flow.
  */
 static __always_inline bool must_defer_to_tc(const struct packet *packet, const struct hop *hop);
 
@@ -40,32 +40,35 @@ static __always_inline bool must_defer_to_tc(const struct packet *packet, const 
 static __always_inline bool hook_sends_headers(void);
 
 /*
- * Updates the TCP or UDP checksum, which also covers the addresses. If it returns false, the packet must not be sent.
+ * Updates the TCP or UDP checksum for changed addresses and header fields. Returns false if the packet must be dropped.
  */
 static __always_inline bool hook_fix_checksum(hook_context *context, const struct packet *packet, __u32 address_delta,
 					      __u32 header_delta);
 
 /*
- * Updates the NIC's checksum of the whole packet (CHECKSUM_COMPLETE). That is needed after a change that is not offset
- * by updating a checksum inside the packet.
+ * Updates the NIC's checksum of the whole packet (CHECKSUM_COMPLETE). Call it after any change to the packet that is
+ * not cancelled out by a matching change to a checksum field.
  */
 static __always_inline void hook_update_checksum(hook_context *context, __u32 delta);
 
 /*
- * Inserts space for a tunnel's headers before the IP header. At XDP the caller must rewrite the Ethernet header. If it
- * returns false, the packet must not be sent.
+ * Inserts space for a tunnel's headers before the IP header. At XDP the caller must rewrite the Ethernet header.
+ * Returns false if the packet must be dropped.
  */
 static __always_inline bool hook_make_room(hook_context *context, struct tunnel tunnel);
 
-/* The last steps of balance(). */
+/* The following functions are the last steps of balance(). */
 
 /*
- * Handles a packet of a flow whose target has not acknowledged the PROXY header yet. proxy/handshake.h defines it for
- * TC.
+ * Handles a packet of a flow whose target has not yet acknowledged the PROXY header. The TC version is in
+ * proxy/handshake.h.
  */
 static __always_inline enum step hook_track_header(hook_context *context, struct scratch *scratch, bool egress);
 
-/* Replaces a client's packet with a guard probe, see mode/proxy_guard.h. proxy/segment.h defines it for TC. */
+/*
+ * Replaces a client's packet with a probe that tests whether the target still has the connection; see
+ * mode/proxy_guard.h. The TC version is in proxy/segment.h.
+ */
 static __always_inline enum step hook_guard_probe(hook_context *context, struct scratch *scratch);
 
 /* Counts the packet and applies scratch->rewrite to it. Returns STEP_SEND if the packet can be sent. */
@@ -83,15 +86,17 @@ static __always_inline enum step hook_parse(hook_context *context, struct scratc
 static __always_inline int hook_divert(hook_context *context, struct scratch *scratch, enum step step, bool egress);
 
 /*
- * Whether this program is the SYN proxy for delayed binding. The other programs hand such connections' packets over to
- * it.
+ * Whether this program is weir_hello, the SYN proxy for listeners with SNI routes. The other programs pass the
+ * handshakes of those listeners on to weir_hello.
  */
 static __always_inline bool hook_proxies_handshakes(void);
 
 /* Whether the packet is the SYN that the SYN proxy sends to a target, after its own handshake with the client. */
 static __always_inline bool hook_made_syn(void);
 
-/* The route that the SYN proxy has chosen for its SYN to the target; NULL if the listener's routes apply. */
+/*
+ * Returns the SNI route that the SYN proxy has chosen for this connection, or NULL if the listener's own routes apply.
+ */
 static __always_inline const struct route *hook_route(void);
 
 #endif

@@ -9,8 +9,8 @@
 #include "output/send.h"
 
 /*
- * The most bytes that the pipeline reads: Ethernet, two VLAN tags, the longest headers, and those of a packet that an
- * ICMP error quotes.
+ * The most header bytes that the pipeline reads: Ethernet, two VLAN tags, the longest IP and transport headers, and the
+ * headers that an ICMP error quotes.
  */
 #define HEADERS 192
 
@@ -48,7 +48,7 @@ static __always_inline void hook_update_checksum(hook_context *context, __u32 de
 	bpf_csum_update(context, delta);
 }
 
-/* bpf_l4_csum_replace() also handles checksums that the NIC will finish (CHECKSUM_PARTIAL). Returns 0 on failure. */
+/* Updates the TCP or UDP checksum, including an offloaded one (CHECKSUM_PARTIAL). Returns 0 on failure. */
 __noinline int fix_checksum(hook_context *context, struct packet *packet, __u32 address_delta, __u32 header_delta)
 {
 	const __sum16 *check;
@@ -61,7 +61,7 @@ __noinline int fix_checksum(hook_context *context, struct packet *packet, __u32 
 	udp = packet->key.protocol == IPPROTO_UDP;
 	v6 = packet->family == FAMILY_V6;
 	offset = packet->transport + checksum_offset(packet->key.protocol);
-	flags = udp ? BPF_F_MARK_MANGLED_0 : 0; /* UDP sends a checksum of 0 as 0xffff */
+	flags = udp ? BPF_F_MARK_MANGLED_0 : 0; /* UDP must send a computed checksum of 0 as 0xffff */
 	check = packet_at(context, offset, sizeof(*check));
 	if (!check)
 		return 0;
@@ -73,8 +73,8 @@ __noinline int fix_checksum(hook_context *context, struct packet *packet, __u32 
 	    bpf_l4_csum_replace(context, offset, 0, header_delta, flags))
 		return 0;
 	/*
-	 * bpf_l4_csum_replace() leaves the address change out of skb->csum, because in IPv4 the header checksum offsets it.
-	 * IPv6 has no header checksum.
+	 * bpf_l4_csum_replace() does not add the address change to skb->csum, because in IPv4 the new header checksum
+	 * cancels that change out. IPv6 has no header checksum, so update skb->csum here.
 	 */
 	if (v6)
 		hook_update_checksum(context, address_delta);
@@ -87,7 +87,7 @@ static __always_inline bool hook_fix_checksum(hook_context *context, const struc
 	return fix_checksum(context, (struct packet *)packet, address_delta, header_delta);
 }
 
-/* The flags tell the kernel about the tunnel, so that it splits a GSO packet into segments of the original size. */
+/* The ENCAP and FIXED_GSO flags make the kernel split an encapsulated GSO packet into segments of the original size. */
 static __always_inline bool hook_make_room(hook_context *context, struct tunnel tunnel)
 {
 	__u64 outer = (tunnel.family == FAMILY_V4 ? BPF_F_ADJ_ROOM_ENCAP_L3_IPV4 : BPF_F_ADJ_ROOM_ENCAP_L3_IPV6) |
@@ -108,7 +108,7 @@ __noinline enum step tc_translate(hook_context *context, struct scratch *scratch
 	packet = &scratch->packet;
 	obstacle = obstacle_of(context, packet, &scratch->rewrite);
 	scratch->obstacle = obstacle;
-	if (obstacle != REASON_REPLY_BY_STACK) /* such a reply is counted at egress */
+	if (obstacle != REASON_REPLY_BY_STACK) /* a reply that goes through the kernel's stack is counted at egress */
 		count_packet(scratch, settings);
 	if (is_drop(obstacle) || stays_untranslated(obstacle))
 		return refuse(scratch, obstacle);
@@ -137,7 +137,7 @@ static __always_inline void tc_begin(hook_context *context, struct packet *packe
 		bpf_skb_pull_data(context, min_u32(context->len, HEADERS));
 	*packet = (struct packet){
 		.interface = context->ifindex,
-		/* A tag that the NIC has stripped still means that the packet belongs to another interface. */
+		/* Record a stripped VLAN tag too, because it means that the packet belongs to a VLAN device. */
 		.flags = (context->vlan_present ? PACKET_VLAN : 0) | (context->gso_size ? PACKET_GSO : 0),
 		.gso_size = context->gso_size,
 		.egress = egress,

@@ -13,7 +13,7 @@
 #include "packet/parse.h"
 #include "select/rejection.h"
 
-/* Kernels before 5.18 have no multi-buffer frames, and so no bpf_xdp_get_buff_len(). */
+/* Kernels before 5.18 lack bpf_xdp_get_buff_len(). They have no multi-buffer frames, so data_end gives the length. */
 static __always_inline __u32 hook_length(hook_context *context)
 {
 	if (bpf_core_enum_value_exists(enum bpf_func_id, BPF_FUNC_xdp_get_buff_len))
@@ -136,8 +136,8 @@ static __always_inline enum step hook_parse(hook_context *context, struct scratc
 }
 
 /*
- * Passed packets are counted by weir_ingress. That program also answers rejected clients, because an answer may need a
- * larger buffer.
+ * Drops a refused packet, or passes it to the TC program weir_ingress, which counts all passed packets. Packets that
+ * need an RST or ICMP error are passed too, because the answer may need a larger buffer.
  */
 static __always_inline int hook_divert(hook_context *context, struct scratch *scratch, enum step step, bool egress)
 {

@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Direct server return. The target has the VIP itself, gets the client's packets as they are, by its MAC or through a tunnel, and
- * replies to the client directly. So a connection's state is derived from the client's packets alone:
+ * Direct server return (DSR). The target has the VIP as a local address. It receives the client's packets untranslated,
+ * addressed to its MAC or through a tunnel, and replies to the client directly. So a connection's state is derived from
+ * the client's packets alone:
  *
- *   established   by the ACK that follows its SYN, or without a SYN by a packet a second after the first, as a UDP flow is
- *   closed        by the client's FIN; it is no longer open, but its record stays, because the target may still answer
- *   reset         by the client's RST, as in nat.h
+ * - The ACK that follows the SYN confirms the flow. If no SYN was seen, any packet at least a second after the first
+ *   packet confirms it, as for UDP.
+ * - The client's FIN closes the flow. The record stays, because the target may still be sending.
+ * - The client's RST is handled as in nat.h.
  *
- * A client's address cannot be verified here, so these flows share the table quota of UDP flows; see flow/capacity.h. A packet without a record still
- * goes to the target that the hash selects, which is the same on every node.
+ * This host cannot verify a DSR client's address, so these flows share the table quota of UDP flows; see
+ * flow/capacity.h. A packet without a record still goes to the target that the hash selects, which is the same on every
+ * node.
  */
 #ifndef WEIR_MODE_DSR_H
 #define WEIR_MODE_DSR_H
@@ -17,7 +20,8 @@
 #include "packet/tunnel.h"
 #include "select/listener.h"
 
-#define FIRST_WINDOW 65536 /* most bytes that a client sends before an ACK; its first packets may be lost */
+/* A client's first window; any packet within it confirms the flow, because earlier ones may be lost. */
+#define FIRST_WINDOW 65536
 
 static __always_inline bool is_dsr(const struct flow *flow)
 {
@@ -37,17 +41,17 @@ static __always_inline void dsr_begin(struct flow *flow, const struct service *s
 			.source = nth_source(service, target->family, tunnel_entropy(flow->client, flow->client_port)),
 		};
 	/*
-	 * With a source address but no source port, the flow matches no reply, so it cannot conflict with a flow to another
-	 * VIP.
+	 * Setting a source without a source port makes the flow match no reply. So the flow never conflicts with a flow
+	 * to the same target through another VIP.
 	 */
 	flow->source = SOURCE_VIP;
-	flow->answered = ANSWERED_UNPROVEN; /* replies bypass this host, so never count a handshake timeout */
+	flow->answered = ANSWERED_UNPROVEN; /* DSR sees no replies, so a timeout is not the target's fault */
 	flow->syn_time = 0;
 	if (tcp && flow->state == FLOW_SYN_SENT)
 		flow->acknowledgment = bpf_ntohl(tcp->seq) + 1;
 }
 
-/* Whether a client's packet follows the SYN of its half-open flow. */
+/* Whether a client's packet is an ACK whose sequence number closely follows the SYN of its half-open flow. */
 static __always_inline bool dsr_follows_syn(hook_context *context, const struct packet *packet, const struct flow *flow)
 {
 	const struct tcphdr *tcp = tcp_header(context, packet);
@@ -90,7 +94,7 @@ static __always_inline void dsr_rewrite(struct rewrite *rewrite, const struct fl
 		rewrite->destination.address[0] = flow->address;
 }
 
-/* The source address of the rewrite's tunnel, or NULL. */
+/* Returns the source address for the tunnel's outer header, or NULL if there is none. */
 static __always_inline const __be32 *tunnel_source(const struct rewrite *rewrite)
 {
 	const struct own_address *source;

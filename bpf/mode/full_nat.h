@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Full NAT: destination NAT, and the client's address and port are replaced too. The target replies to an address of this host, so
- * its route to the client need not lead through here. A flow is confirmed and closed as in nat.h.
+ * Full NAT replaces both the destination and the source of a client's packets. The target replies to an address of this
+ * host, so it needs no route to the client through this host. A flow is confirmed and closed as in nat.h.
  */
 #ifndef WEIR_MODE_FULL_NAT_H
 #define WEIR_MODE_FULL_NAT_H
@@ -10,8 +10,8 @@
 #include "mode/source_port.h"
 
 /*
- * The smallest path MTU that is reported to a target. A target keeps one path MTU per source address (RFC 1191 section
- * 6.2), and clients share these addresses, so one client's small MTU would apply to all.
+ * The smallest path MTU that is reported to a full-NAT target. The target keeps one path MTU per remote address (RFC
+ * 1191 section 6.2). Many clients share each translated source address, so one client's small MTU would apply to all.
  */
 #define SHARED_MTU_MIN 1280
 
@@ -20,7 +20,7 @@ static __always_inline bool is_full_nat(const struct flow *flow)
 	return flow->mode & MODE_FULL_NAT;
 }
 
-/* Whether an address is in a target's network, as far as this host knows that. */
+/* Whether an address is in a target's subnet. Always false if this host is not directly connected to that subnet. */
 static __always_inline bool is_in_network_of(const struct target *target, const __be32 *address)
 {
 	__u64 high = bpf_be64_to_cpu(word_at(target->address, 0) ^ ((__u64)address[1] << 32 | address[0]));
@@ -31,8 +31,8 @@ static __always_inline bool is_in_network_of(const struct target *target, const 
 }
 
 /*
- * Whether a target is on this host. Such a target needs no full NAT: its replies pass through the data path anyway, and
- * the kernel would drop a request whose source is one of its own addresses.
+ * Whether a target is on this host. Such a target needs no full NAT, because its replies pass through the data path
+ * anyway. Moreover, the kernel would drop an incoming packet whose source is a local address.
  */
 __noinline bool is_on_this_host(struct target *target)
 {
@@ -56,9 +56,9 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 }
 
 /*
- * Sets up a new flow for full NAT and chooses its source address. The VIP is used as the source only if it belongs to
- * this host, which must be checked because a listener without an address also accepts packets for other hosts'
- * addresses.
+ * Sets up a new flow for full NAT and chooses its source address. The flow's destination address may serve as the
+ * source only if it belongs to this host. That needs a check, because a wildcard listener also accepts packets for
+ * other hosts.
  */
 static __always_inline enum reason full_nat_begin(struct flow_entry *entry, const struct service *service,
 						  const struct target *target)
@@ -70,8 +70,9 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 	if (flow->source)
 		return REASON_NONE;
 	/*
-	 * Use the VIP as the source if it is in the target's network. Also use it for a target on this host, which has no
-	 * route to take a source from. Such a target gets here only as its own client, so it can reach the VIP.
+	 * Use the VIP as the source if it is in the target's subnet. Also use the VIP for a target on this host,
+	 * because no route supplies a source address for it. Such a target uses full NAT only if it is also the client,
+	 * so it can reach the VIP.
 	 */
 	if ((is_in_network_of(target, entry->addresses.vip) || is_on_this_host((struct target *)target)) &&
 	    (service->flags & SERVICE_HAS_VIP || is_own_address(flow->family, entry->addresses.vip))) {
@@ -84,8 +85,9 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 }
 
 /*
- * Builds a reply's lookup key from the record in the port index, and returns false if there is none. The record is read
- * without a lock. If it changes concurrently, the lookup with this key finds nothing.
+ * Builds the lookup key for a full-NAT reply, taking the client's address from the flow that the port index points to.
+ * Returns false if the index has no such flow. The flow is read without a lock; if it changes concurrently, the lookup
+ * with this key finds nothing.
  */
 __noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struct flow_key *key)
 {
@@ -111,7 +113,8 @@ __noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struc
 	else
 		entry_set_client(entry, FAMILY_V4, key->protocol, (__be32[4]){ flow->client }, flow->client_port);
 	entry_set_target(entry, key->source, key->source_port);
-	entry_set_vip(entry, key->destination, 0); /* the VIP is compared only if the source is SOURCE_VIP */
+	/* The reply's destination is the VIP if the flow has SOURCE_VIP. Otherwise the lookup ignores this field. */
+	entry_set_vip(entry, key->destination, 0);
 	entry->flow.source = flow->source;
 	entry->flow.source_port = key->destination_port;
 	if (entry->flow.source != SOURCE_VIP)
@@ -143,8 +146,8 @@ static __always_inline void full_nat_rewrite(struct rewrite *rewrite, const stru
 }
 
 /*
- * Gives an ICMP error the translated source address, whoever sent it, because networks drop packets with a foreign
- * source.
+ * Sets an ICMP error's source to the flow's translated address, even if a router sent the error. Networks may drop
+ * packets with any other source address.
  */
 static __always_inline void full_nat_icmp_rewrite(struct rewrite *rewrite, const struct packet *packet)
 {
@@ -152,9 +155,10 @@ static __always_inline void full_nat_icmp_rewrite(struct rewrite *rewrite, const
 }
 
 /*
- * Keeps a half-open flow despite its client's first RST, and returns whether it did. If the target still has an old
- * connection from this source port, as after a flood, it answers the SYN with an ACK. The client's RST then ends that
- * old connection. The port is now known to be free at the target, so the flow keeps it for the client's next SYN.
+ * Keeps a half-open flow alive when its client sends the first RST, and returns whether it did. The target may still
+ * have an old connection on this source port, for example after a flood. It then answers the SYN with an ACK, and the
+ * client's RST ends the old connection. That frees the port at the target, so the flow keeps the port for the client's
+ * next SYN.
  */
 static __always_inline bool full_nat_outlives_reset(const struct packet *packet, struct flow_entry *entry)
 {
@@ -168,8 +172,8 @@ static __always_inline bool full_nat_outlives_reset(const struct packet *packet,
 
 /*
  * Whether a client's packet could reach another client's old connection, which the target may still have on this source
- * port. That is possible until the target sends a SYN-ACK. The target's data on such a connection is not translated
- * either; see is_direct_reply().
+ * port. That is possible until the target sends a SYN-ACK. is_direct_reply() blocks the opposite direction: the old
+ * connection's data is not forwarded to the new client.
  */
 static __always_inline bool full_nat_may_reach_earlier(const struct packet *packet, const struct flow *flow)
 {
@@ -178,8 +182,8 @@ static __always_inline bool full_nat_may_reach_earlier(const struct packet *pack
 }
 
 /*
- * Marks the source port as in TIME-WAIT if a FIN shows that the target closes first. acknowledges_fin is true if the
- * packet comes from the target and acknowledges the client's FIN.
+ * Records that the source port enters TIME-WAIT at the target, if this FIN shows that the target closes first.
+ * acknowledges_fin is true if the packet comes from the target and acknowledges the client's FIN.
  */
 static __always_inline void full_nat_note_fin(hook_context *context, const struct packet *packet, struct flow *flow,
 					      enum direction direction, bool acknowledges_fin)

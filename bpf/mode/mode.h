@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Everything that depends on a flow's mode. The pipeline includes this file, and calls only the functions of its three headers. The table,
- * the choice of a target, expiry, replication and the output are the same for all modes. A mode supplies, in one file:
+ * The interface to everything that depends on a flow's forwarding mode. The pipeline includes this file, and calls only
+ * the functions of the three headers below. The flow table, target selection, expiry, replication and output are the
+ * same for all modes. Each mode has one file, which defines:
  *
- * - how a reply finds its record, for mode_lookup.h,
- * - when a flow is confirmed and when it is closed, for mode_lifecycle.h,
- * - the rewrite of its packets, which may change both ends, and of ICMP errors about it, for mode_rewrite.h.
+ * - how a reply finds its flow, for mode_lookup.h;
+ * - when a flow is confirmed and when it is closed, for mode_lifecycle.h;
+ * - how the flow's packets and ICMP errors are rewritten, for mode_rewrite.h.
  *
- * nat.h, full_nat.h and dsr.h are the forwarding modes. Two layers can be added to NAT or full NAT: splice.h for flows whose handshake this host has
- * proxied, and proxy_protocol.h for flows that begin with a PROXY header.
+ * The forwarding modes are in nat.h, full_nat.h and dsr.h. Two layers can be added to NAT or full NAT: splice.h for
+ * flows whose handshake this host has proxied, and proxy_protocol.h for flows that begin with a PROXY header.
  */
 #ifndef WEIR_MODE_MODE_H
 #define WEIR_MODE_MODE_H

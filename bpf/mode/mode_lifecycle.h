@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The part of mode.h that opens, confirms and closes flows. */
+/* The mode-dependent functions that open, confirm and close flows. See mode.h for an overview. */
 #ifndef WEIR_MODE_MODE_LIFECYCLE_H
 #define WEIR_MODE_MODE_LIFECYCLE_H
 
@@ -34,19 +34,21 @@ static __always_inline bool mode_has_fast_syn(const struct service *service)
 	return mode_is_plain_listener(service) || service->flags & SERVICE_DSR;
 }
 
-/* Whether a listener with these flags can send a packet of this family to a target. */
+/* Whether a listener with these flags can reach a target. The address families must match, unless a tunnel is used. */
 static __always_inline bool mode_reaches(__u32 flags, const struct target *target, __u8 family)
 {
 	return target && (target->family == family || (flags & SERVICE_TUNNEL && target->family));
 }
 
-/* Whether a target's packets can reach a client of a listener with these flags. */
+/* Whether a target's replies to this client would pass through the data path, for a listener with these flags. */
 static __always_inline bool mode_can_answer(__u32 flags, const struct target *target, const __be32 *client)
 {
 	return nat_can_answer(target, client) || flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN);
 }
 
-/* Begins a new flow in MODE_NAT, and applies its first packet to it. */
+/*
+ * Initializes a new flow's mode to MODE_NAT, which mode_choose() may change later. Records a FIN in the first packet.
+ */
 static __always_inline void mode_begin(hook_context *context, const struct packet *packet, struct flow_entry *entry)
 {
 	entry->flow.mode = MODE_NAT;
@@ -58,7 +60,7 @@ static __always_inline void mode_begin(hook_context *context, const struct packe
 	nat_note_early_fin(context, packet, entry);
 }
 
-/* mode_choose() for the fast path. */
+/* Gives a new flow its listener's mode in the fast path, which supports only NAT and direct server return. */
 static __always_inline void mode_choose_fast(hook_context *context, const struct packet *packet, struct flow *flow,
 					     const struct service *service, const struct target *target)
 {
@@ -66,7 +68,9 @@ static __always_inline void mode_choose_fast(hook_context *context, const struct
 		dsr_begin(flow, service, target, tcp_header(context, packet));
 }
 
-/* Gives the new flow in scratch->entry the mode of its listener. Returns the reason if it cannot begin in that mode. */
+/*
+ * Gives the new flow in scratch->entry its listener's mode. Returns REASON_NONE, or the reason why that is impossible.
+ */
 __noinline enum reason mode_choose(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
@@ -92,8 +96,8 @@ __noinline enum reason mode_choose(hook_context *context, struct scratch *scratc
 		set_first_sequence(flow, bpf_ntohl(tcp->seq) + 1);
 	}
 	/*
-	 * A connection that was adopted mid-stream cannot continue with full NAT or the PROXY protocol, because this node
-	 * knows neither its source port nor whether its target got the PROXY header.
+	 * A connection that was adopted mid-stream cannot use full NAT or the PROXY protocol. This node does not know
+	 * which source port the connection had, or whether its target got the PROXY header.
 	 */
 	if (is_in(PICKED_UP, flow->state) && (is_full_nat(flow) || flags & (SERVICE_PROXY_V1 | SERVICE_PROXY_V2)))
 		return is_expiry_paused(settings, jiffies()) ? REASON_FLOW_PENDING : REASON_CONNECTION_UNKNOWN;
@@ -114,23 +118,23 @@ __noinline bool mode_accepts_proof(hook_context *context, struct packet *packet)
 }
 
 /*
- * Whether a target's refusal of this flow's SYN is hidden from the client, and the SYN is retried. Spliced flows are
- * excluded, because delayed binding does its own retries.
+ * Whether this flow's SYN is retried on another target if its target refuses it. SNI-routed (spliced) flows are
+ * excluded, because the SYN proxy does its own retries.
  */
 static __always_inline bool mode_may_repeat_syn(const struct flow *flow)
 {
 	return retries_of(flow) && !is_spliced(flow);
 }
 
-/* Whether a flow has a source address and port of this host. */
+/* Whether the flow's client address and port are replaced with an address and port of this host. */
 static __always_inline bool mode_translates_source(const struct flow *flow)
 {
 	return is_full_nat(flow);
 }
 
 /*
- * Chooses the source address and port for the new flow in scratch->entry. Returns the position for port_publish(), or a
- * negative number on failure.
+ * Chooses and reserves a source address and port for the new flow in scratch->entry. Returns the reserved slot's
+ * position, to be passed to port_publish(), or a negative number on failure.
  */
 static __always_inline int mode_reserve_source(hook_context *context, struct scratch *scratch,
 					       const struct settings *settings)
@@ -146,33 +150,37 @@ static __always_inline bool mode_finds_source(struct scratch *scratch)
 	return !is_full_nat(&scratch->entry.flow) || port_is_available(scratch);
 }
 
-/*
- * Whether a half-open flow's PROXY header is still unacknowledged, so that hook_track_header() must handle its packets.
- */
+/* Whether the target has yet to acknowledge the flow's PROXY header. If so, hook_track_header() handles the packets. */
 static __always_inline bool mode_header_is_pending(const struct flow *flow)
 {
 	return header_is_pending(flow);
 }
 
-/* Whether a second connection through this flow must be prevented, see mode/proxy_guard.h. */
+/*
+ * Whether the flow has delivered its PROXY header. The client must then be kept from opening a second connection, which
+ * would have no header; see mode/proxy_guard.h.
+ */
 static __always_inline bool mode_is_guarded(const struct flow *flow)
 {
 	return flow->mode & MODE_PROXY && !header_is_pending(flow);
 }
 
-/* Whether a guard probe must replace a client's packet of this confirmed flow. */
+/*
+ * Whether a client's packet on this confirmed flow could open a connection without a PROXY header. If so, a probe is
+ * sent instead of the packet.
+ */
 static __always_inline bool mode_confirmed_needs_probe(hook_context *context, struct packet *packet, struct flow *flow)
 {
 	return mode_is_guarded(flow) && may_open_connection(context, packet, flow);
 }
 
-/* Whether a guard probe must replace a client's packet of the half-open flow or the shadow in scratch->entry. */
+/* Like mode_confirmed_needs_probe(), but for the half-open or replicated flow in scratch->entry. */
 static __always_inline bool mode_unconfirmed_needs_probe(hook_context *context, struct scratch *scratch)
 {
 	return mode_is_guarded(&scratch->entry.flow) && guard_unconfirmed(context, scratch);
 }
 
-/* Records a FIN for mode/proxy_guard.h. Call it before mode_close() applies the FIN to a confirmed flow. */
+/* Records a FIN for the PROXY protocol checks in mode/proxy_guard.h. Call this function before mode_close(). */
 static __always_inline void mode_note_fin(hook_context *context, const struct packet *packet, struct flow *flow,
 					  enum direction direction)
 {
@@ -180,22 +188,22 @@ static __always_inline void mode_note_fin(hook_context *context, const struct pa
 		guard_note_fin(context, (struct packet *)packet, flow, direction);
 }
 
-/* Whether a client's segments of this half-open flow wait in output/fragment_queue.h. */
+/* Whether the client's segments must be queued until the target acknowledges this flow's PROXY header. */
 static __always_inline bool mode_holds_segments(const struct flow *flow)
 {
 	return header_is_pending(flow) && (flow->answered & (ANSWERED_HEADER | ANSWERED_DELIVERED)) == ANSWERED_HEADER;
 }
 
 /*
- * Whether a flow can serve only one connection, because it has a source port or a PROXY header. The next connection
- * from the same client port then needs a new flow.
+ * Whether a flow can serve only one connection, because it has a translated source port or a PROXY header. The next
+ * connection from the same client port then needs a new flow.
  */
 static __always_inline bool mode_is_single_use(const struct flow *flow)
 {
 	return flow->mode & (MODE_FULL_NAT | MODE_PROXY);
 }
 
-/* Whether a client's SYN must open a new flow at this listener, although it has the key of a confirmed one. */
+/* Whether a client's SYN must open a new flow even though it matches this confirmed flow. */
 static __always_inline bool mode_reopens(const struct flow *flow, const struct service *service)
 {
 	return mode_proxies_handshake(flow) || mode_is_single_use(flow) ||
@@ -204,8 +212,8 @@ static __always_inline bool mode_reopens(const struct flow *flow, const struct s
 }
 
 /*
- * Whether the first packet of a new single-use flow is only a retransmission of the packet that opened this half-open
- * flow.
+ * Whether the packet that would open "flow" is only a retransmission of the packet that opened the existing half-open
+ * flow "opened".
  */
 static __always_inline bool mode_repeats(const struct flow *opened, const struct flow *flow)
 {
@@ -261,8 +269,8 @@ static __always_inline bool mode_reply_confirms(hook_context *context, const str
 }
 
 /*
- * Whether a target's packet acknowledges the client's FIN. This is not tracked for a spliced flow, because only a
- * completed handshake can replace such a flow.
+ * Whether a target's packet acknowledges the client's FIN. The result only decides whether a new SYN may replace the
+ * flow at once. That is never allowed for an SNI-routed (spliced) flow, so such a flow always gets false.
  */
 static __always_inline bool mode_acknowledges_fin(hook_context *context, const struct packet *packet,
 						  const struct flow *flow)

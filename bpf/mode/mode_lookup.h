@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The part of mode.h that finds a packet's record, and decides which packets weir_hello handles. */
+/*
+ * The mode-dependent functions that build a packet's lookup key, and that decide which packets go to the SYN proxy
+ * (weir_hello). See mode.h for an overview.
+ */
 #ifndef WEIR_MODE_MODE_LOOKUP_H
 #define WEIR_MODE_MODE_LOOKUP_H
 
@@ -8,8 +11,7 @@
 #include "mode/splice.h"
 
 /*
- * Builds the lookup key for a packet in this direction that contains the client's real address, unlike a full-NAT
- * reply.
+ * Builds the lookup key for a packet that contains the client's real address. That is any packet but a full-NAT reply.
  */
 static __always_inline void mode_plain_key(struct flow_entry *entry, __u8 family, const struct flow_key *key,
 					   enum direction direction, const struct settings *settings)
@@ -41,7 +43,7 @@ __noinline int entry_from_key(struct flow_entry *entry, __u32 family, struct flo
 	return 0;
 }
 
-/* Proxied handshakes. */
+/* The following functions are about handshakes that the SYN proxy answers. */
 
 /* Whether this host answered the client's handshake itself, so that the client's SYN was never forwarded. */
 static __always_inline bool mode_proxies_handshake(const struct flow *flow)
@@ -55,13 +57,16 @@ static __always_inline bool mode_proxies_listener(const struct service *service)
 	return service && service->flags & SERVICE_SNI;
 }
 
-/* Whether a listener's packets without a confirmed flow must be handed over to weir_hello. */
+/* Whether this listener's packets must be passed on to the SYN proxy (weir_hello) if they have no confirmed flow. */
 static __always_inline bool mode_hands_over_listener(const struct service *service)
 {
 	return !hook_proxies_handshakes() && mode_proxies_listener(service);
 }
 
-/* Whether a packet of a half-open flow must be handed over to weir_hello. This also holds if the listener has changed since. */
+/*
+ * Whether a packet of a half-open flow must be passed on to the SYN proxy (weir_hello). The result depends only on the
+ * flow, because its listener may have been reconfigured since the flow began.
+ */
 static __always_inline bool mode_hands_over_flow(const struct packet *packet, const struct flow *flow,
 						 enum direction direction)
 {

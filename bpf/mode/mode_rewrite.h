@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The part of mode.h that rewrites packets, and the ICMP errors that quote them. */
+/* The mode-dependent functions that rewrite packets and ICMP errors. See mode.h for an overview. */
 #ifndef WEIR_MODE_MODE_REWRITE_H
 #define WEIR_MODE_MODE_REWRITE_H
 
@@ -39,7 +39,7 @@ static __always_inline void mode_rewrite(struct rewrite *rewrite, const struct f
 		full_nat_rewrite(rewrite, flow, addresses, family, direction);
 }
 
-/* mode_rewrite() for the flow in scratch->entry. */
+/* Fills in scratch->rewrite for the flow in scratch->entry, except for the next hop. */
 __noinline int mode_rewrite_entry(struct scratch *scratch, enum direction direction)
 {
 	const struct flow_entry *entry = scratch ? &scratch->entry : NULL;
@@ -51,8 +51,8 @@ __noinline int mode_rewrite_entry(struct scratch *scratch, enum direction direct
 }
 
 /*
- * Returns a value that depends on every field that mode_rewrite() has read. flow_is_unchanged() uses it to order its
- * check after those reads.
+ * Returns a value that depends on every field that mode_rewrite() has read from the flow. Passing this value to
+ * flow_is_unchanged() makes the CPU perform that check after those reads.
  */
 static __always_inline __u32 rewrite_dependency(const struct rewrite *rewrite)
 {
@@ -61,7 +61,10 @@ static __always_inline __u32 rewrite_dependency(const struct rewrite *rewrite)
 	       rewrite->tunnel.port + rewrite->tunnel.family + rewrite->tunnel.source;
 }
 
-/* Erases the options that a SYN must not have. With Fast Open, a client would put data where the PROXY header belongs. */
+/*
+ * Erases TCP options from a SYN: timestamps with MODE_NO_TIMESTAMPS, and Fast Open with the PROXY protocol. Fast Open
+ * would let the client send data ahead of the PROXY header.
+ */
 static __always_inline __u32 mode_translate_syn(hook_context *context, const struct packet *packet, __u8 mode)
 {
 	__u32 delta = mode & MODE_NO_TIMESTAMPS ? option_erase(context, packet->transport, OPTION_TIMESTAMPS) : 0;
@@ -88,7 +91,9 @@ __noinline int mode_translate(hook_context *context, struct scratch *scratch)
 	return hook_sends_headers() ? delta + header_shift_packet(context, &scratch->packet, &scratch->rewrite) : delta;
 }
 
-/* mode_translate() for the fast path. Returns false, without changing the packet, if it needs the slow path. */
+/*
+ * The fast path's version of mode_translate(). Returns false, and changes nothing, if the packet needs the slow path.
+ */
 static __always_inline bool mode_translate_fast(hook_context *context, const struct packet *packet,
 						const struct rewrite *rewrite, __u32 *delta)
 {
@@ -98,7 +103,7 @@ static __always_inline bool mode_translate_fast(hook_context *context, const str
 	if (!(rewrite->mode & MODE_SPLICED))
 		return true;
 	tcp = tcp_header(context, packet);
-	if (!tcp || (forward && tcp->doff * 4 > sizeof(*tcp))) /* the options may have SACK blocks */
+	if (!tcp || (forward && tcp->doff * 4 > sizeof(*tcp))) /* only the slow path can translate SACK options */
 		return false;
 	*delta = splice_header(tcp, rewrite, forward);
 	return true;
@@ -117,7 +122,7 @@ static __always_inline bool mode_forward_fast(hook_context *context, const struc
 	return dsr_forward(context, packet, rewrite, hop);
 }
 
-/* mode_forward_fast() for the packet and the rewrite in the scratch memory. */
+/* Prepares a direct server return packet for its next hop, using scratch->packet and scratch->rewrite. */
 __noinline bool mode_forward(hook_context *context, struct scratch *scratch)
 {
 	return scratch && dsr_forward(context, &scratch->packet, &scratch->rewrite, &scratch->rewrite.hop);
@@ -135,11 +140,12 @@ static __always_inline bool mode_apply(hook_context *context, struct scratch *sc
 			      mode_translate(context, scratch));
 }
 
-/* ICMP errors. */
+/* The following functions are for ICMP errors. */
 
 /*
- * Like mode_rewrite_entry(), for an ICMP error about an unconfirmed flow. Before the SYN-ACK, the error can only quote
- * the SYN, whose sequence number is shifted if the flow has a PROXY header.
+ * Fills in scratch->rewrite for an ICMP error about an unconfirmed flow. Before the SYN-ACK, the error can only be
+ * about the SYN. If the flow has a PROXY header, that SYN's sequence number was shifted, so the rewrite must undo the
+ * shift.
  */
 static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum direction direction)
 {
@@ -148,19 +154,22 @@ static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum di
 		scratch->rewrite.header_shift = header_length(&scratch->entry);
 }
 
-/* Whether this path MTU may be reported to the flow's target (to_target) or to its client. */
+/*
+ * Whether this path MTU may be reported in an ICMP error. The error goes to the target if to_target is set, and
+ * otherwise to the client.
+ */
 static __always_inline bool mode_may_report_mtu(const struct rewrite *rewrite, bool to_target, __u32 mtu)
 {
 	return !to_target || !(rewrite->mode & MODE_FULL_NAT) || mtu >= SHARED_MTU_MIN;
 }
 
-/* Whether an ICMP error for a connection without a record can still reach its target, because the hash selects it. */
+/* Whether ICMP errors for this listener can be forwarded without a flow record, by selecting the target by hash. */
 static __always_inline bool mode_needs_no_record(const struct service *service)
 {
 	return service && service->flags & SERVICE_DSR;
 }
 
-/* The same as mode_translate() for the packet that an error quotes. */
+/* Translates the sequence number in the packet that an ICMP error quotes. Returns the checksum delta. */
 static __always_inline __u32 mode_translate_quote(hook_context *context, const struct quote *quote,
 						  const struct rewrite *rewrite)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Destination NAT. A client's packets get the target's address and port, and the replies get those of the VIP. Both
- * directions pass this host, so the packets of both ends confirm and close a flow.
+ * Destination NAT. A client's packets get the target's address and port as their destination, and replies get the VIP's
+ * address and port as their source. Both directions pass through this host, so a flow's state is tracked from both.
  */
 #ifndef WEIR_MODE_NAT_H
 #define WEIR_MODE_NAT_H
@@ -21,7 +21,7 @@ static __always_inline bool nat_can_answer(const struct target *target, const __
 							     !same_address(target->address, client);
 }
 
-/* A reply goes from the target to the client's own address and port. */
+/* Builds the lookup key for a NAT reply, whose source is the target and whose destination is the client. */
 static __always_inline void nat_reply_key(struct flow_entry *entry, __u8 family, const struct flow_key *key)
 {
 	entry_set_client(entry, family, key->protocol, key->destination, key->destination_port);
@@ -46,7 +46,10 @@ static __always_inline void nat_rewrite(struct rewrite *rewrite, const struct fl
 		nat_rewrite_words(rewrite, flow, 1, &flow->vip, &flow->address, direction);
 }
 
-/* An ICMP error gets the VIP as its source only if the target itself has sent it. A router on the way keeps its address. */
+/*
+ * Keeps an ICMP error's source address if a router sent the error. Only the target's own errors get the VIP as their
+ * source.
+ */
 static __always_inline void nat_icmp_rewrite(struct rewrite *rewrite, const struct packet *packet,
 					     const struct quote *quote)
 {

@@ -1,23 +1,24 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Keeps a client from opening a second connection through a flow whose PROXY header was delivered. That connection would begin with
- * the client's own bytes.
+ * Keeps a client from opening a second connection through a flow whose PROXY header was already delivered. That
+ * connection would begin with the client's own bytes, so the client could forge a PROXY header.
  *
- * A target with SYN cookies opens a connection for any ACK with a valid cookie, unless it has a socket for these ports. Linux accepts
- * a cookie for two minutes, and with any sequence number if the acknowledgment number has the same offset. So a check of sequence numbers
- * would not help. Instead, a client's packet passes only while the target must still have its socket:
+ * A target with SYN cookies opens a connection for any ACK with a valid cookie, unless it already has a socket for
+ * these ports. Linux accepts a cookie for two minutes, and with any sequence number if the acknowledgment number is
+ * shifted by the same amount. So checking sequence numbers would not help. Instead, a client's packet is forwarded only
+ * while the target is certain to still have its socket:
  *
- *   after                            the socket may be gone          what is held back
- *   an RST                           at once                         all but RSTs, until the target sends again a second later
- *   both FINs, the client's first    at once (LAST-ACK)              data
- *   the target's FIN                 in a minute (FIN-WAIT-2)        all but RSTs and empty FINs, until the cookie has expired
- *   a takeover from a peer           at any time                     all but RSTs, until the target has had time to answer
+ *   after this event                 the socket may be gone    the client's packets that are blocked
+ *   an RST                           at once                   all but RSTs, until the target sends again a second later
+ *   both FINs, the client's first    at once (LAST-ACK)        those with data
+ *   the target's FIN                 in a minute (FIN-WAIT-2)  all but RSTs and empty FINs, until the cookie has expired
+ *   a takeover from a peer           at any time               all but RSTs, until the target has had time to answer
  *
- * A packet that is held back is replaced with a guard probe: an empty SYN-ACK, which the target answers with an ACK or an RST
- * (proxy/segment.h). So a connection survives a forged RST, and a client whose target has closed still gets its RST. No rule can stop a
- * packet that was forwarded just before the target aborts the connection.
+ * A blocked packet is replaced with a guard probe. This is an empty SYN-ACK, which the target answers with an ACK or an
+ * RST (proxy/segment.h). So a connection survives a forged RST, and a client whose target has closed still gets its
+ * RST. No rule can stop a packet that was forwarded just before the target aborts the connection.
  *
- * Guard probes are unrelated to the endpoint probes of flow/probe.h, which the node's process sends for idle flows.
+ * Guard probes are unrelated to the endpoint probes of flow/probe.h, which user space sends for idle flows.
  */
 #ifndef WEIR_MODE_PROXY_GUARD_H
 #define WEIR_MODE_PROXY_GUARD_H
@@ -25,32 +26,33 @@
 #include "flow/record.h"
 #include "mode/proxy_protocol.h"
 
-#define TARGET_COOKIE_SECONDS 125 /* Linux: two periods of 60 s */
-#define FIN_WAIT_SECONDS 55 /* less than Linux's TIME-WAIT, and than its default of net.ipv4.tcp_fin_timeout */
+#define TARGET_COOKIE_SECONDS 125 /* Linux accepts a SYN cookie for two periods of 60 s */
+#define FIN_WAIT_SECONDS 55 /* shorter than both Linux's TIME-WAIT and its default net.ipv4.tcp_fin_timeout */
 
-/* A shadow waits only 1/10 of a second for the answer to a guard probe, because the answer may go to another node. */
+/*
+ * After a takeover from a peer, a flow waits at most 1/10 of a second for the target to answer a probe. The wait is
+ * short because the answer may go to another node.
+ */
 #define GUARD_TIMEOUT_DIVISOR 10
 
 /* The bits of flow.answered after a flow with a PROXY header has been confirmed. */
-#define GUARD_FIN_AGE 0x7f /* one more than the flow's age in seconds at the target's FIN; 0: not known */
-#define GUARD_FIN_TRUSTED 0x80 /* if the target closes last, the flow will get FLOW_CLOSED_BY_TARGET */
+#define GUARD_FIN_AGE 0x7f /* 1 + the flow's age in seconds when the target sent its FIN; 0: not known */
+#define GUARD_FIN_TRUSTED 0x80 /* set if the target's ACK of the client's FIN can be recognized reliably */
 
 static __always_inline __u32 age_seconds(const struct flow *flow, const struct settings *settings)
 {
 	return elapsed(flow->created, jiffies()) / settings->hz;
 }
 
-/*
- * Whether the FINs seen so far mean that the target may already have closed the socket that this client's packet is
- * for.
- */
+/* Whether the target may already have closed its socket for this connection, judging by the FINs seen so far. */
 static __always_inline bool may_be_closed(const struct flow *flow, bool has_data, bool has_fin, __u32 age)
 {
-	if (flow->state == FLOW_GUEST_CLOSING) /* a guest uses flow.answered for other bits */
+	/* A flow in FLOW_GUEST_CLOSING has no GUARD_* bits, because it is still half open. */
+	if (flow->state == FLOW_GUEST_CLOSING)
 		return has_data && (flow->flags & FLOW_FIN_CLIENT || age >= FIN_WAIT_SECONDS);
 	if (!(flow->flags & FLOW_FIN_TARGET))
 		return false;
-	/* With FLOW_REOPENING the socket may be gone too, because a new SYN ends the target's TIME-WAIT. */
+	/* The socket may also be gone if the flow has FLOW_REOPENING, because a new SYN ends the target's TIME-WAIT. */
 	if (has_data && flow->flags & FLOW_FIN_CLIENT &&
 	    (!(flow->answered & GUARD_FIN_TRUSTED) || flow->flags & (FLOW_CLOSED_BY_TARGET | FLOW_REOPENING)))
 		return true;
@@ -58,7 +60,10 @@ static __always_inline bool may_be_closed(const struct flow *flow, bool has_data
 	       age < TARGET_COOKIE_SECONDS;
 }
 
-/* Whether a client's packet could open a connection at the target. It changes nothing, so XDP can still leave the packet to TC. */
+/*
+ * Whether a client's packet could open a new connection at the target. This function has no side effects, so XDP can
+ * still leave the packet to TC afterwards.
+ */
 __noinline bool may_open_connection(hook_context *context, struct packet *packet, struct flow *flow)
 {
 	const struct settings *settings = settings_find();
@@ -74,9 +79,9 @@ __noinline bool may_open_connection(hook_context *context, struct packet *packet
 }
 
 /*
- * Records a client's FIN before it changes the confirmed flow. A target that closes last is recognized because its FIN
- * acknowledges the client's FIN. That works only if all of the client's FINs had the same sequence number, and never
- * for a spliced flow. GUARD_FIN_TRUSTED records whether it works for this flow.
+ * Records a client's FIN; call this before the FIN is applied to the flow. A target that closes last is recognized by
+ * its acknowledgment of the client's FIN. That is reliable only if all of the client's FINs had the same sequence
+ * number and the flow is not spliced. The bit GUARD_FIN_TRUSTED records whether both conditions hold.
  */
 static __always_inline void guard_note_client_fin(hook_context *context, const struct packet *packet, struct flow *flow)
 {
@@ -92,7 +97,7 @@ static __always_inline void guard_note_client_fin(hook_context *context, const s
 	}
 }
 
-/* Notes the FIN of either end of a confirmed flow. */
+/* Records a FIN from either end of a confirmed flow in the flow's GUARD_* bits. */
 __noinline int guard_note_fin(hook_context *context, struct packet *packet, struct flow *flow, enum direction direction)
 {
 	const struct settings *settings = settings_find();
@@ -107,8 +112,8 @@ __noinline int guard_note_fin(hook_context *context, struct packet *packet, stru
 }
 
 /*
- * Whether a shadow is still waiting for the answer to a guard probe. It must wait because the peer may have failed
- * before it could report that the connection closed. The first probe sets flow.answered and flow.seen.
+ * Whether a peer's replicated flow must still wait for the target to answer a probe. The probe is needed because the
+ * peer may have died before it could report that the connection closed. The first call starts the wait.
  */
 static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const struct settings *settings)
 {
@@ -118,15 +123,16 @@ static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const
 		return false;
 	if (flow->answered)
 		return elapsed(flow->seen, jiffies()) <= settings->hz / GUARD_TIMEOUT_DIVISOR;
-	flow->answered = 1; /* the lowest GUARD_FIN_AGE, because may_be_closed() reads this too */
+	/* Mark the probe as sent. may_be_closed() reads this field as GUARD_FIN_AGE, so use the lowest age. */
+	flow->answered = 1;
 	flow->seen = jiffies();
 	record_write(entry, SHADOWED);
 	return true;
 }
 
 /*
- * Like may_open_connection(), for the guest (FLOW_GUEST) or shadow in scratch->entry. Also records the client's FIN or
- * RST on a guest, which only guarded flows need.
+ * Like may_open_connection(), but for the FLOW_GUEST or replicated flow in scratch->entry. For FLOW_GUEST it also
+ * records the client's FIN or RST, which that state otherwise ignores.
  */
 __noinline bool guard_unconfirmed(hook_context *context, struct scratch *scratch)
 {

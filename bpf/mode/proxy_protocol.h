@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The PROXY protocol (MODE_PROXY_V1, MODE_PROXY_V2), a layer on top of either kind of NAT. The target gets a header with the client's
- * address before the client's first byte.
+ * The PROXY protocol (MODE_PROXY_V1, MODE_PROXY_V2), a layer on top of NAT or full NAT. The target gets a header with
+ * the client's address before the client's first byte.
  *
- * The SYN's sequence number is lowered by the length of the header, so the header fills the gap up to the client's first byte. Only
- * packets before the header need that shift. The flow stays half open until the target has acknowledged the header, and from then on
- * it is like any other, for the fast path and for peers. proxy/handshake.h has the steps.
+ * The SYN's sequence number is lowered by the length of the header, so the header fills the gap up to the client's
+ * first byte. Only packets before the header need that shift. The flow stays half open until the target has
+ * acknowledged the header. After that, the fast path and peers treat it like any other flow. proxy/handshake.h
+ * implements the steps.
  */
 #ifndef WEIR_MODE_PROXY_PROTOCOL_H
 #define WEIR_MODE_PROXY_PROTOCOL_H
@@ -15,7 +16,7 @@
 
 #define MODE_PROXY (MODE_PROXY_V1 | MODE_PROXY_V2)
 
-/* Whether the target has not acknowledged the header yet. */
+/* Whether the flow has a PROXY header that the target has not yet acknowledged. */
 static __always_inline bool header_is_pending(const struct flow *flow)
 {
 	return flow->mode & MODE_PROXY && is_in(IN_HANDSHAKE, flow->state);
@@ -53,7 +54,9 @@ static __always_inline bool acknowledges_header(const struct flow *flow, __u32 a
 	       (flow->answered & ANSWERED_HEADER && (__s32)(acknowledgment - first_sequence(flow)) >= 0);
 }
 
-/* Shifts the sequence or acknowledgment number of a packet that precedes the header. Returns the delta of the checksum. */
+/*
+ * Shifts the sequence or acknowledgment number of a packet that precedes the PROXY header. Returns the checksum delta.
+ */
 static __always_inline __u32 header_shift_packet(hook_context *context, const struct packet *packet,
 						 const struct rewrite *rewrite)
 {

@@ -17,9 +17,10 @@
 #include "flow/syn_challenge.h"
 #include "select/listener.h"
 
-#define PORT_TRIES 64 /* ports tried per search; a SYN can reuse fewer than half of those in TIME-WAIT */
+/* Ports tried per search. Many tries are needed, because a SYN can reuse fewer than half of the ports in TIME-WAIT. */
+#define PORT_TRIES 64
 #define FRESH_TRIES 8 /* after this many tries, a recently used port is accepted */
-#define FLOOD_SAMPLE 16 /* this many half-open flows among the tries mean a flood, and the oldest is evicted */
+#define FLOOD_SAMPLE 16 /* a search that finds this many half-open flows assumes a SYN flood */
 #define ADDRESS_TRIES (PORT_TRIES / FAMILY_SOURCES) /* consecutive tries with one source address */
 #define RESERVE_TRIES 4
 #define HANDSHAKE_SECONDS 2 /* how long a half-open flow's port is protected from unverified SYNs */
@@ -29,18 +30,21 @@
 #define TIME_WAIT_SEQUENCE_SHIFT (16 + TIME_WAIT_CLOCK_BITS)
 #define TIME_WAIT_SEQUENCES (1 << (16 - TIME_WAIT_CLOCK_BITS))
 
-/* What it costs to give a port to a new flow. */
+/* The side effects of giving a source port to a new flow, from the most harmless to the worst. */
 enum port_cost {
 	PORT_FRESH,
-	PORT_CLOSED, /* the record of a closed connection ends early */
-	PORT_TIME_WAIT, /* the new connection runs without timestamps */
-	PORT_MAY_COLLIDE, /* the client may have to repeat its SYN */
-	PORT_SILENT, /* ends a connection that is silent, or that its client has reset */
-	PORT_HALF_OPEN, /* fails a pending handshake, which may be a forged one */
+	PORT_CLOSED, /* the record of a closed connection is freed early */
+	PORT_TIME_WAIT, /* the target has the port in TIME-WAIT, so the new connection cannot use TCP timestamps */
+	/* The target's TIME-WAIT socket may reject the SYN, so the client may have to retransmit it. */
+	PORT_MAY_COLLIDE,
+	PORT_SILENT, /* a connection is ended that is idle beyond its timeout, or that its client has reset */
+	PORT_HALF_OPEN, /* an incomplete handshake is aborted; that handshake may have been forged anyway */
 	PORT_BUSY,
 };
 
-/* Records that a flow's target enters TIME-WAIT, and roughly which sequence number it expects. */
+/*
+ * Records that the target has a flow's source port in TIME-WAIT, and the high bits of the flow's last sequence number.
+ */
 __noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
 {
 	const struct settings *settings = settings_find();
@@ -60,8 +64,9 @@ __noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
 }
 
 /*
- * The cost of a port that may be in TIME-WAIT, for a SYN with this sequence number. The number's high bits must exceed
- * the stored bits by at least 2, because the old client may have sent more data after they were stored.
+ * Returns the cost of giving a port that may be in TIME-WAIT to a SYN with this sequence number. The number's high bits
+ * must exceed the stored bits by at least 2, because the previous client may have sent more data after they were
+ * stored.
  */
 static __always_inline enum port_cost time_wait_cost(struct port_slot slot, __u32 sequence,
 						     const struct settings *settings)
@@ -74,16 +79,17 @@ static __always_inline enum port_cost time_wait_cost(struct port_slot slot, __u3
 	return ahead >= 2 && ahead < TIME_WAIT_SEQUENCES / 2 ? PORT_TIME_WAIT : PORT_MAY_COLLIDE;
 }
 
-/* What it costs to end a flow that has been idle for this many jiffies. */
+/* Returns the cost of taking a source port away from a flow that has been idle for this many jiffies. */
 static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const struct settings *settings)
 {
 	switch (state_of(word)) {
 	case FLOW_CLOSING:
 	case FLOW_GUEST_CLOSING:
-		return idle > settings->hz / 4 ? PORT_CLOSED : PORT_BUSY; /* the last ACK may be on its way */
+		return idle > settings->hz / 4 ? PORT_CLOSED : PORT_BUSY; /* wait 250 ms for the last ACK */
 	case FLOW_SILENT:
 		return PORT_SILENT;
-	case FLOW_ESTABLISHED: /* wait 2 s, because traffic a second after a forged RST clears FLOW_RESET */
+	/* The RST may be forged, so wait 2 s. If the connection is alive, its traffic clears FLOW_RESET by then. */
+	case FLOW_ESTABLISHED:
 		return flags_of(word) & FLOW_RESET && idle > 2 * settings->hz ? PORT_SILENT : PORT_BUSY;
 	case FLOW_GUEST:
 		return idle > settings->closing_timeout ? PORT_SILENT : PORT_BUSY;
@@ -108,7 +114,7 @@ __noinline bool collides_with_listener(struct flow_entry *entry)
 	return listener_at(source, entry->flow.source_port, entry->flow.protocol, entry->flow.family);
 }
 
-/* Returns a random source port of this node in host order, or 0 if the result is outside the range. */
+/* Returns a random port, in host order, from this node's share of the source ports. Returns 0 if the attempt fails. */
 static __always_inline __u32 random_source_port(const struct settings *settings)
 {
 	__u32 drawn = settings->ports_first + bpf_get_prandom_u32() % settings->ports_count;
@@ -128,7 +134,7 @@ static __always_inline __u8 listed_source(const struct service *service, const s
 	return nth_source(service, flow->family, hash_mix(0, flow->client) + try / ADDRESS_TRIES);
 }
 
-/* Computes the cost of the source address and port in scratch->entry. */
+/* Computes the cost (enum port_cost) of using the source address and port in scratch->entry. */
 static __always_inline struct port_offer port_examine(struct scratch *scratch, const struct settings *settings)
 {
 	struct flow *flow = &scratch->entry.flow;
@@ -154,7 +160,7 @@ static __always_inline struct port_offer port_examine(struct scratch *scratch, c
 	return offer;
 }
 
-/* Tries one more port, and returns whether the search may stop. */
+/* Evaluates one more random source port, and returns whether the search can stop. */
 __noinline bool port_try(struct scratch *scratch, __u32 try)
 {
 	const struct settings *settings = settings_find();
@@ -178,8 +184,9 @@ __noinline bool port_try(struct scratch *scratch, __u32 try)
 }
 
 /*
- * Chooses between the cheapest port and that of the oldest half-open flow. During a flood, the oldest half-open flow is
- * evicted, which spares silent connections. Otherwise a recent handshake is evicted only as a last resort.
+ * Chooses between the cheapest source port found and the port of the oldest half-open flow. During a SYN flood the
+ * half-open flow is evicted, so that idle real connections survive. At other times, a recent handshake is evicted only
+ * as a last resort.
  */
 static __always_inline const struct port_offer *best_offer(const struct port_choice *choice,
 							   const struct settings *settings)
@@ -193,9 +200,9 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
 }
 
 /*
- * Ends the flow that holds a port, if the cost of doing so does not exceed the parameter "most". id is the record that
- * is being adopted, or NO_FLOW. An adopted record is never ended here, and it displaces any holder that is not
- * established, whatever the cost.
+ * Ends the flow that uses a source port, if the cost of doing so is at most "most". The parameter "id" is NO_FLOW, or a
+ * flow from a peer or an upgrade that needs exactly this port. That flow is never ended here, and it displaces any flow
+ * that is not established, whatever the cost.
  */
 static __always_inline void port_evict(struct port_key *key, enum port_cost most, int id,
 				       const struct settings *settings)
@@ -212,8 +219,8 @@ static __always_inline void port_evict(struct port_key *key, enum port_cost most
 }
 
 /*
- * Whether the entry's source address is its VIP. Such a flow must be stored with SOURCE_VIP, as peers store it, because
- * records are compared by their source index and not by the address.
+ * Whether the entry's translated source address equals its VIP. Such a flow must be stored with SOURCE_VIP, as peers
+ * store it, because flows are compared by flow.source and not by the address itself.
  */
 static __always_inline bool is_own_vip(const struct flow_entry *entry)
 {
@@ -224,8 +231,8 @@ static __always_inline bool is_own_vip(const struct flow_entry *entry)
 }
 
 /*
- * Whether the new flow's first packet may be a forged SYN that should be challenged. Datagrams cannot be challenged,
- * and delayed binding has already verified its client with a SYN cookie.
+ * Whether the new flow's first packet is a SYN whose source address has not been verified. Returns false for UDP, which
+ * cannot be challenged, and for a spliced flow, whose client has already returned a SYN cookie.
  */
 static __always_inline bool lacks_proof(struct scratch *scratch)
 {
@@ -234,8 +241,8 @@ static __always_inline bool lacks_proof(struct scratch *scratch)
 }
 
 /*
- * Returns a value that identifies the flow's target and the current jiffy. After a port search has detected a flood,
- * unverified SYNs with the same value skip the search and are challenged at once.
+ * Returns a value that identifies the flow's target and the current jiffy. A port search stores this value when it
+ * detects a flood. For the rest of that jiffy, unverified SYNs for the target are challenged without a search.
  */
 static __always_inline __u32 flood_mark(const struct flow *flow)
 {
@@ -286,7 +293,7 @@ __noinline int port_choose(struct scratch *scratch)
 
 /*
  * Whether a source port is available for the flow in scratch->entry. Reserves nothing, but sets the flow's source
- * address to the one that has the port.
+ * address to an address that has an available port.
  */
 __noinline bool port_is_available(struct scratch *scratch)
 {
@@ -300,8 +307,8 @@ __noinline bool port_is_available(struct scratch *scratch)
 }
 
 /*
- * Gives a new flow its source, and returns the position for port_publish(). It fails as port_choose() does. sequence is the
- * sequence number of the flow's SYN.
+ * Reserves a source address and port for a new flow, whose SYN has this sequence number. Returns the slot's position,
+ * to be passed to port_publish(), or NO_SLOT or NEEDS_PROOF on failure.
  */
 static __always_inline int port_allocate(struct scratch *scratch, __u32 sequence, const struct settings *settings)
 {
@@ -320,8 +327,8 @@ static __always_inline int port_allocate(struct scratch *scratch, __u32 sequence
 }
 
 /*
- * Adds a source port that a peer or an earlier data path has chosen to the port index. Returns false if another flow
- * keeps that port, or if no slot could be reserved.
+ * Adds the entry's source port to the port index, for a flow that comes from a peer or from an upgrade. Returns false
+ * if another flow keeps that port, or if no slot could be reserved.
  */
 static __always_inline bool port_adopt(struct flow_entry *entry, const struct settings *settings)
 {

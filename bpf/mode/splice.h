@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Spliced flows (MODE_SPLICED). Their client made its handshake with this host before the target was known, see sni/bind.h. So the
- * two ends disagree about the target's sequence numbers and about the window scales, and the record has the differences:
+ * Spliced flows (MODE_SPLICED). The client of such a flow completed its handshake with this host before the target was
+ * known; see sni/bind.h. So the two ends disagree about the target's sequence numbers and about the window scales. The
+ * flow record stores the differences:
  *
- * - sequence_offset is the sequence number that the client knows, minus the target's own.
- * - The low four bits of scales are one more than the target's window scale; the client was offered SPLICE_SCALE. The high four
- *   bits are the client's window scale if the target uses none, else 0.
+ * - sequence_offset is the target's sequence number as the client sees it, minus the target's real sequence number.
+ * - The low four bits of "scales" are the target's window scale plus 1. The client was offered SPLICE_SCALE instead.
+ * - The high four bits of "scales" are the client's window scale if the target does no window scaling, and otherwise 0.
  *
- * Peers and later versions read these fields, so their meaning is fixed.
+ * Peers and later versions read these fields, so their meaning must not change.
  */
 #ifndef WEIR_MODE_SPLICE_H
 #define WEIR_MODE_SPLICE_H
@@ -16,9 +17,9 @@
 #include "packet/checksum.h"
 #include "packet/tcp_options.h"
 
-#define SPLICE_SCALE 8 /* windows of up to 16 MB, in steps of 256 bytes */
+#define SPLICE_SCALE 8 /* the window scale offered to clients: windows of up to 16 MB, in steps of 256 bytes */
 #define SCALES_SAME (SPLICE_SCALE + 1)
-#define NO_SCALE 15 /* the window scale of a SYN that has no window scale option */
+#define NO_SCALE 15 /* stands for a SYN without the window scale option */
 #define SACK_EDGES 8
 
 static __always_inline bool is_spliced(const struct flow *flow)
@@ -26,7 +27,10 @@ static __always_inline bool is_spliced(const struct flow *flow)
 	return flow->mode & MODE_SPLICED;
 }
 
-/* Marks a new flow as spliced. Its sequence offset and window scales are not known until the target's SYN-ACK. */
+/*
+ * Marks a new flow as spliced (SYN-proxied). Its sequence offset and window scales are set later, from the target's
+ * SYN-ACK.
+ */
 static __always_inline void splice_begin(struct flow *flow)
 {
 	flow->mode |= MODE_SPLICED;
@@ -42,7 +46,7 @@ static __always_inline __u8 splice_scales(__u32 client, __u32 target)
 }
 
 /*
- * Whether a spliced flow is still in delayed binding: its target has not yet acknowledged the client's buffered bytes.
+ * Whether the SYN proxy is still setting up this flow, because the target has not yet acknowledged the buffered bytes.
  */
 static __always_inline bool is_binding(const struct flow *flow)
 {
@@ -50,7 +54,8 @@ static __always_inline bool is_binding(const struct flow *flow)
 }
 
 /*
- * Whether a packet must be ignored because it would advance a spliced flow's handshake, which only weir_hello may do.
+ * Whether the pipeline must ignore a packet because it is part of a proxied handshake, which only weir_hello may
+ * advance.
  */
 static __always_inline bool splice_ignores(const struct packet *packet, const struct flow *flow,
 					   enum direction direction)
@@ -60,7 +65,7 @@ static __always_inline bool splice_ignores(const struct packet *packet, const st
 	return direction == DIRECTION_FORWARD ? flow->state == FLOW_SYN_RECEIVED : packet->tcp_flags & TCP_SYN;
 }
 
-/* Adds to a sequence number. Returns the delta of the checksum, not folded. */
+/* Adds an offset to a sequence number. Returns the unfolded checksum delta. */
 static __always_inline __u32 sequence_add(__be32 *number, __u32 offset)
 {
 	__u32 before = ~*number, after = bpf_htonl(bpf_ntohl(*number) + offset);
@@ -111,7 +116,7 @@ static __always_inline __u32 splice_blocks(hook_context *context, __u32 transpor
 #pragma clang loop unroll(disable)
 	for (__u32 edge = 0; edge < SACK_EDGES && 2 + 4 * (edge + 1) <= (found & 0xff); edge++)
 		delta += splice_edge(context, at + 2 + 4 * edge, offset);
-	/* At an odd offset, the bytes are swapped within the checksum's 16-bit words (RFC 1071 section 2). */
+	/* If the option is at an odd offset, swap the bytes of the checksum delta (RFC 1071 section 2). */
 	return at & 1 ? __builtin_bswap16(checksum_fold(delta)) : delta;
 }
 

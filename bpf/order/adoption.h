@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The command that copies a flow from the table of an earlier data path during an upgrade. */
+/* Implements ORDER_ADOPT, which copies a flow from the old flow table into the new one during an upgrade. */
 #ifndef WEIR_ORDER_ADOPTION_H
 #define WEIR_ORDER_ADOPTION_H
 
@@ -9,8 +9,8 @@
 #include "order/entry.h"
 
 /*
- * Merges a flow of the pre-upgrade table into its copy in this table. If the flow has ended in the old table, the end
- * is not reported a second time.
+ * During an upgrade, merges a flow of the old table into the copy that this table already has. If the flow has ended in
+ * the old table, its end is not reported a second time.
  */
 static __always_inline void merge_earlier(const struct flow_order *order, __u32 id, struct flow *flow,
 					  const struct flow_entry *entry)
@@ -28,8 +28,8 @@ static __always_inline void merge_earlier(const struct flow_order *order, __u32 
 }
 
 /*
- * Whether a pre-upgrade flow was already copied, and has since ended in this table. A record counts as its copy if
- * their ages agree within 1/16 s.
+ * Whether a flow of the pre-upgrade table was already copied to this table and has since ended here. A record counts as
+ * the copy if its age is within 1/16 s of the flow's age.
  */
 static __always_inline bool has_ended_here(const struct flow_order *order, struct flow_entry *entry,
 					   const struct settings *settings)
@@ -43,8 +43,8 @@ static __always_inline bool has_ended_here(const struct flow_order *order, struc
 }
 
 /*
- * Whether this table already has the command's flow, or a newer connection from the same client port. If it has an
- * older connection instead, that one is ended.
+ * Whether this table already has the command's flow, or a newer connection from the same client port. If the table has
+ * an older connection from that port, the older connection is ended.
  */
 __noinline bool is_adopted(struct flow_order *order, struct flow_entry *entry)
 {
@@ -63,7 +63,10 @@ __noinline bool is_adopted(struct flow_order *order, struct flow_entry *entry)
 	if (is_in(HALF_OPEN, order->state) || age + settings->hz < order->age)
 		return true;
 	if (!has_same_translation(flow, &entry->flow)) {
-		/* If both connections began in the same jiffy, the one that has ended is the older. */
+		/*
+		 * Keep the newer connection. If both began in the same jiffy, a connection that has ended counts as
+		 * older.
+		 */
 		if (age < order->age || (age == order->age && order->state != FLOW_ESTABLISHED))
 			return true;
 	} else if (age <= order->age + settings->hz) {
@@ -91,7 +94,7 @@ static __always_inline void count_adopted(const struct flow_order *order, const 
 	}
 }
 
-/* Adopts a flow of an earlier data path, in whatever state it had. */
+/* Inserts a flow from the pre-upgrade table, and keeps the flow's state. */
 static __always_inline enum order_result order_adopt(struct flow_order *order, struct flow_entry *entry)
 {
 	const struct settings *settings = settings_find();
@@ -106,7 +109,7 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 	entry->flow.answered = order->answered;
 	entry->flow.owner = 0;
 	entry->flow.target = index;
-	/* Some versions did not set target_checked, which shares this field, so UDP gets a new value. */
+	/* For UDP this union holds target_checked. Some older versions did not set it, so it is not copied. */
 	entry->flow.acknowledgment = order->protocol != IPPROTO_UDP ? order->acknowledgment :
 				     is_in(HALF_OPEN, order->state) ? 0 :
 								      entry->flow.seen;

@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The commands that end a flow that an operator has deleted, on this node or on a peer. */
+/* The commands that end a flow after an operator has deleted it, either on this node or on a peer. */
 #ifndef WEIR_ORDER_DELETION_H
 #define WEIR_ORDER_DELETION_H
 
 #include "order/ownership.h"
 
-/*
- * Ends a flow at an operator's request. The next segment from either endpoint causes both to be reset, see deleted.h.
- */
+/* Ends a flow at an operator's request. Both endpoints are reset as soon as either sends a segment; see deleted.h. */
 static __always_inline enum order_result order_end(const struct flow_entry *entry, int id)
 {
 	struct flow *flow = id < 0 ? NULL : flow_at(id);
@@ -21,8 +19,8 @@ static __always_inline enum order_result order_end(const struct flow_entry *entr
 }
 
 /*
- * Turns a shadow into the record of a deleted flow. Returns false if the table is full, or the target or the shadow is
- * gone.
+ * Marks the replica of a peer's flow as deleted. Returns false if the table is full, or if the target or the replica no
+ * longer exists.
  */
 static __always_inline bool delete_shadow(struct flow_entry *shadow, const struct settings *settings)
 {
@@ -39,8 +37,8 @@ static __always_inline bool delete_shadow(struct flow_entry *shadow, const struc
 }
 
 /*
- * Ends a TCP connection that a peer has deleted. This node needs a record of the deletion too: if it has the VIP, it
- * receives the answers to the peer's endpoint probes.
+ * Ends a TCP connection that was deleted on a peer. This node must remember the deletion too. If it has the VIP, it
+ * receives the endpoints' answers to the peer's keepalive probes, and must turn them into RSTs.
  */
 __noinline enum order_result order_delete(struct flow_order *order, struct scratch *scratch)
 {

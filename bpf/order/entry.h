@@ -5,7 +5,7 @@
 
 #include "flow/record.h"
 
-/* Fills the entry from the command, as a shadow that was reported just now. */
+/* Fills in the entry from the command, as the replica of a peer's flow whose last report has just arrived. */
 static __always_inline void entry_from_order(struct flow_entry *entry, const struct flow_order *order,
 					     const struct settings *settings)
 {
@@ -30,8 +30,8 @@ static __always_inline void entry_from_order(struct flow_entry *entry, const str
 }
 
 /*
- * Whether two flows have the same sequence offset, window scales, source port and tunnel, if any. Otherwise they are
- * different connections.
+ * Whether two flows have the same sequence offset, window scales, source port and tunnel. Flows that differ in any of
+ * these belong to different connections.
  */
 static __always_inline bool has_same_translation(const struct flow *one, const struct flow *other)
 {
@@ -40,7 +40,10 @@ static __always_inline bool has_same_translation(const struct flow *one, const s
 	       one->scales == other->scales && (!one->scales || one->sequence_offset == other->sequence_offset);
 }
 
-/* Whether a record is the entry's connection, and not an older or newer one from the same client port. */
+/*
+ * Whether the record with this id describes the same connection as the entry, and not an older or newer connection from
+ * the same client port.
+ */
 static __always_inline bool is_same_connection(__u32 id, const struct flow_entry *entry)
 {
 	const struct flow_bucket *bucket = bucket_of(id);
@@ -53,8 +56,8 @@ static __always_inline bool is_same_connection(__u32 id, const struct flow_entry
 
 /*
  * Whether the FINs and RSTs that a peer reports apply to this node's flow with the same addresses and ports. They do
- * not if the peer's connection is an older one from the same client port. Half a second is allowed for the delay of the
- * peer's report.
+ * not apply if the peer's connection is older than this node's flow by more than half a second, which is the allowance
+ * for the report's delay.
  */
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
 					    const struct settings *settings)

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The commands that store, remove, reassign and claim shadows. They decide whether this node or a peer owns a flow. */
+/*
+ * The commands that store, remove, reassign and take over shadows, which are the replicas of peers' flows. These
+ * commands decide whether this node or a peer owns a flow.
+ */
 #ifndef WEIR_ORDER_OWNERSHIP_H
 #define WEIR_ORDER_OWNERSHIP_H
 
@@ -9,8 +12,8 @@
 #include "order/entry.h"
 
 /*
- * Adds the FINs and RSTs that a peer has seen to the local flow. Two nodes forward the same connection while the VIP
- * moves, or if its two directions take different nodes, and each then sees only some of them.
+ * Adds the FINs and RSTs that a peer has seen to the local flow. Two nodes can forward the same connection, while the
+ * VIP moves or if the two directions take different nodes. Each node then sees only some of the FINs and RSTs.
  */
 static __always_inline void merge_close_flags(__u32 id, const struct flow *flow, const struct flow_entry *entry)
 {
@@ -20,10 +23,14 @@ static __always_inline void merge_close_flags(__u32 id, const struct flow *flow,
 }
 
 /*
- * Decides between a peer's flow and a local one with the same key. The local flow wins (ORDER_KEPT) if its last packet
- * is later than the peer's, or less than two seconds old, because flow.seen is too coarse to compare then. If they are
- * different connections, the newer one wins. A local flow that is closing is ignored, and ends by itself. With give_up,
- * a local flow that loses is ended. That is not reported, because the connection continues on the peer.
+ * Decides whether this node or a peer owns a flow that both have. Returns ORDER_KEPT if the local flow wins.
+ *
+ * For the same connection, the local flow wins if its last packet is more recent than the peer's. It also wins if that
+ * packet is less than two seconds old, because flow.seen is too coarse for a comparison then. For different connections
+ * with the same key, the newer connection wins. A local flow that is closing is ignored and left to expire.
+ *
+ * If give_up is set, a local flow that loses is ended. No event is written, because the connection continues on the
+ * peer.
  */
 __noinline enum order_result resolve_ownership(struct flow_order *order, struct flow_entry *entry, bool give_up)
 {
@@ -51,8 +58,9 @@ __noinline enum order_result resolve_ownership(struct flow_order *order, struct 
 }
 
 /*
- * Whether the command is outdated, because another peer owns a newer connection from the same client port. A peer that
- * was partitioned, or that has claimed a dead node's flows, may report a connection that has already ended.
+ * Whether the command is outdated, because another peer owns a newer connection from the same client port. This can
+ * happen when the reporting peer was partitioned, or has taken over a dead node's flows, and so missed a connection's
+ * end.
  */
 static __always_inline bool is_outdated(const struct flow_order *order, const struct flow *shadow, __u32 now)
 {
@@ -72,12 +80,12 @@ static __always_inline enum order_result order_put(struct flow_order *order, str
 	known = &scratch->shadow;
 	if (record_peek(known, DIRECTION_FORWARD, SHADOWED)) {
 		entry->id = known->id;
-		/* The write fails if a packet has just promoted the shadow. */
+		/* Update the existing replica. The write fails if a packet has just made the flow this node's own. */
 		if (is_same_connection(known->id, entry)) {
 			entry->flow.flags |= known->flow.flags & FLOW_REOPENING;
 			if (record_write(entry, SHADOWED))
 				return ORDER_DONE;
-			resolve_ownership(order, entry, false); /* merges the peer's close flags */
+			resolve_ownership(order, entry, false); /* called only to merge the peer's FIN and RST flags */
 			return ORDER_KEPT;
 		}
 		if (is_outdated(order, &known->flow, entry->flow.seen))
@@ -92,7 +100,7 @@ static __always_inline enum order_result order_put(struct flow_order *order, str
 	if (record_insert(entry) != INSERT_DONE)
 		return ORDER_REFUSED;
 	count_shadow(order->owner, 1);
-	/* Give up the local flow only after inserting the shadow, so that a packet always finds one of them. */
+	/* End the local flow only after the replica has been inserted, so that a packet always finds a record. */
 	result = resolve_ownership(order, entry, true);
 	if (result == ORDER_DONE && !port_adopt(entry, settings))
 		result = ORDER_REFUSED;
@@ -101,7 +109,10 @@ static __always_inline enum order_result order_put(struct flow_order *order, str
 	return result;
 }
 
-/* Reads the command's shadow into scratch->shadow, if it still has the command's owner. */
+/*
+ * Copies the command's replicated flow to scratch->shadow. Returns false unless the command's peer still owns that
+ * flow.
+ */
 static __always_inline bool read_owned_shadow(const struct flow_order *order, struct scratch *scratch)
 {
 	return order->owner && record_peek(&scratch->shadow, DIRECTION_FORWARD, SHADOWED) &&
@@ -114,7 +125,7 @@ static __always_inline enum order_result order_remove(const struct flow_order *o
 												ORDER_ABSENT;
 }
 
-/* Gives a shadow to another peer. */
+/* Changes the owner of a replicated flow to the peer in order->heir. */
 __noinline enum order_result order_change_owner(struct flow_order *order, struct scratch *scratch)
 {
 	if (!order || !scratch || !order->heir || !read_owned_shadow(order, scratch) ||
@@ -124,7 +135,7 @@ __noinline enum order_result order_change_owner(struct flow_order *order, struct
 	return record_write(&scratch->shadow, SHADOWED) ? ORDER_DONE : ORDER_ABSENT;
 }
 
-/* Makes a dead peer's flow this node's own. If this node has a conflicting flow, the shadow is removed. */
+/* Takes over a dead peer's flow. If this node already has a conflicting flow, the peer's replica is removed instead. */
 __noinline enum order_result order_claim(struct flow_order *order, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
@@ -146,9 +157,9 @@ __noinline enum order_result order_claim(struct flow_order *order, struct scratc
 }
 
 /*
- * Claims a new shadow if packets of its connection arrived first and were adopted mid-stream. Had the shadow existed,
- * those packets would have promoted it. They may also have closed the connection, and without the claim the peer would
- * count it as open until its timeout.
+ * Takes over a newly replicated flow if this node has already adopted its connection mid-stream. The connection's
+ * packets then arrived before the replica, and would otherwise have caused the takeover themselves. They may have
+ * included the FINs, so without a takeover the peer could count the connection as open until it times out.
  */
 static __always_inline void claim_if_picked_up(struct flow_order *order, struct scratch *scratch)
 {

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Makes health checks for direct server return take the same path as clients' packets, so that a target that lacks the
- * VIP or the tunnel fails them. A check cannot connect to the VIP, because that may be an address of this host. So it
- * connects to the target's own address, and the destination is rewritten to the VIP here, after the kernel has chosen
- * the target's MAC. In the answers, the VIP is rewritten back to the target's address. If the VIP is of the other
- * address family, the packets are converted to that family too.
+ * Makes health checks for direct server return take the same path as clients' packets, so that a target fails its check
+ * if it lacks the VIP or the tunnel. A check cannot connect to the VIP, because the VIP may be an address of this host.
+ * So the check connects to the target's own address. After the kernel has chosen the target's MAC, this code rewrites
+ * the destination to the VIP. In the target's answers, it rewrites the VIP back to the target's address. If the VIP and
+ * the target differ in address family, the packets are also converted between IPv4 and IPv6.
  */
 #ifndef WEIR_OUTPUT_CHECK_H
 #define WEIR_OUTPUT_CHECK_H
@@ -23,7 +23,8 @@ static __always_inline struct check *check_find(__be16 own_port, __be16 port)
 
 /*
  * Whether a packet belongs to this health check. The check's map entry outlives its socket, so that the connection's
- * last packets are still translated. A SYN of another connection from the same port ends the entry.
+ * last packets are still translated. The entry is marked as ended when another connection sends a SYN from the same
+ * port.
  */
 static __always_inline bool check_owns(hook_context *context, const struct packet *packet, struct check *check)
 {
@@ -39,7 +40,7 @@ static __always_inline bool check_owns(hook_context *context, const struct packe
 	return check->has_begun && !check->has_ended;
 }
 
-/* Replaces the IP header of a TCP packet with one of the other family, which has the addresses of the rewrite. */
+/* Converts a TCP packet from IPv4 to IPv6 or vice versa. The new IP header gets the addresses in "rewrite". */
 __noinline bool change_family(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
 	struct ip_fields fields = { .protocol = IPPROTO_TCP };
@@ -54,7 +55,10 @@ __noinline bool change_family(hook_context *context, struct packet *packet, stru
 				rewrite_address_delta(rewrite), BPF_F_PSEUDO_HDR) ||
 	    bpf_skb_change_proto(context, bpf_htons(was_v6 ? ETH_P_IP : ETH_P_IPV6), 0))
 		return false;
-	if (was_v6) /* the kernel has removed only the first half of the header */
+	/*
+	 * The kernel has removed only the first 20 bytes of the IPv6 header, so subtract the other 20 from skb->csum.
+	 */
+	if (was_v6)
 		hook_update_checksum(context, (__u16)~checksum_fold((__u64)key->source[3] + key->destination[0] +
 								    key->destination[1] + key->destination[2] +
 								    key->destination[3]));

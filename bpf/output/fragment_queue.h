@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Holds fragments that have overtaken the first fragment, which contains the ports. A BPF program cannot store a
- * packet, so the fragment circulates through a rate-limited veth pair that the node has created. When the first
- * fragment has arrived or the wait times out, the fragment is injected again at its original interface. A client's
- * segments wait in the same way until the target has acknowledged the PROXY header; see proxy/handshake.h.
+ * Queues IP fragments that have overtaken their datagram's first fragment, which contains the ports. A BPF program
+ * cannot store a packet, so the fragment circulates through a rate-limited veth pair that user space has created. When
+ * the first fragment has arrived or the wait times out, the fragment is injected again at its original interface. A
+ * client's TCP segments wait in the same way until the target has acknowledged the PROXY header; see proxy/handshake.h.
  *
- * The original interface and the arrival time are stored in the packet's control buffer; see mark_sent().
+ * The original interface and the arrival time are stored in the packet's control buffer (skb->cb).
  */
 #ifndef WEIR_OUTPUT_FRAGMENT_QUEUE_H
 #define WEIR_OUTPUT_FRAGMENT_QUEUE_H
@@ -16,7 +16,8 @@
 #include "packet/fragment.h"
 
 #define QUEUE_MAX_FRAGMENTS 512 /* fragments beyond this limit are passed to the kernel */
-#define QUEUE_MAX_SEGMENTS 256 /* leaves capacity for fragments, and keeps one loop below 13 ms */
+/* The limit for TCP segments. It leaves space for fragments, and keeps one trip through the queue below 13 ms. */
+#define QUEUE_MAX_SEGMENTS 256
 #define FRAGMENT_TIMEOUT_DIVISOR 20 /* a fragment waits for at most 1/20 of a second */
 #define SEGMENT_TIMEOUT_DIVISOR \
 	10 /* a segment waits for at most 1/10 of a second; the client retransmits it soon after */
@@ -28,7 +29,7 @@ static __always_inline struct waiting_line *fragment_queue_find(void)
 	return bpf_map_lookup_elem(&waiting_lines, &zero);
 }
 
-/* Indices in the control buffer, after those of mark_sent(). */
+/* Indices in skb->cb. mark_sent() uses the indices 0 and 1. */
 enum waiting {
 	WAITING_INTERFACE = 2, /* the incoming interface */
 	WAITING_SINCE = 3,
@@ -49,9 +50,10 @@ __noinline bool queue_enter(hook_context *context, __s32 max_waiting)
 	 */
 	if (queue->fragments && elapsed(queue->seen, now) > settings->hz)
 		queue->fragments = 0;
-	if (!queue->fragments) /* set the time first, or another CPU would consider this packet lost */
+	/* Set the time before the count becomes nonzero, or another CPU could see a stale time and reset the count. */
+	if (!queue->fragments)
 		queue->seen = now;
-	/* The count is negative if a packet that was considered lost has returned. */
+	/* Compare as signed, because the count goes negative if a packet returns after the count was reset. */
 	if ((__s32)__sync_fetch_and_add(&queue->fragments, 1) >= max_waiting) {
 		__sync_fetch_and_add(&queue->fragments, -1);
 		return false;
@@ -62,7 +64,7 @@ __noinline bool queue_enter(hook_context *context, __s32 max_waiting)
 	return bpf_redirect(queue->interface, 0) == TC_ACT_REDIRECT;
 }
 
-/* Queues a later fragment whose first fragment has not arrived yet. Returns false if it cannot be queued. */
+/* Queues a fragment whose datagram's first fragment has not arrived yet. Returns false if it cannot be queued. */
 __noinline bool fragment_hold(hook_context *context, struct packet *packet)
 {
 	if (!packet || fragment_is_given_up(packet) || !queue_enter(context, QUEUE_MAX_FRAGMENTS))
@@ -71,7 +73,10 @@ __noinline bool fragment_hold(hook_context *context, struct packet *packet)
 	return true;
 }
 
-/* Returns the verdict for a segment that must wait for its flow's PROXY header. If it is dropped, the client retransmits it. */
+/*
+ * Queues a segment until the target acknowledges the PROXY header, and returns the verdict. If the queue is full, the
+ * segment is dropped and the client retransmits it.
+ */
 static __always_inline int segment_hold(hook_context *context)
 {
 	return queue_enter(context, QUEUE_MAX_SEGMENTS) ? TC_ACT_REDIRECT : drop(REASON_HEADER_PENDING);

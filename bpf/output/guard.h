@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Protects the targets and this host's loopback addresses. The kernel routes all packets that no listener takes. So clients could
- * reach every port of the targets, and with route_localnet every service on a loopback address. These checks run only at TC, which
- * sees all packets that XDP passes.
+ * A small firewall for the targets and for this host's loopback addresses. The kernel routes all packets that match no
+ * listener. Without these checks, clients could reach every port of the targets and, with route_localnet, every service
+ * on a loopback address. The checks run only at TC, which sees all packets that XDP passes.
  *
- * Targets may still open their own connections through this host. For TCP only a client's SYN is dropped, which needs no state, so
- * connections survive a failover. For other protocols, a target's packet opens a pinhole for the answers.
+ * Targets may still open their own connections through this host. For TCP, only SYNs from clients are dropped. That
+ * needs no state, so the targets' connections survive a failover. For other protocols, a target's packet opens a
+ * pinhole for the answers.
  */
 #ifndef WEIR_OUTPUT_GUARD_H
 #define WEIR_OUTPUT_GUARD_H
@@ -22,8 +23,9 @@
 #define ICMPV6_NODE_INFORMATION 139
 
 /*
- * Whether a packet from the wire has a loopback address, which must be forged (RFC 1122 section 3.2.1.3). The kernel drops these
- * too, unless route_localnet is set for targets on this host.
+ * Whether a packet from the network has a loopback address, and so must be forged (RFC 1122 section 3.2.1.3). The
+ * kernel normally drops such packets itself, but not if route_localnet is set, as targets on a loopback address
+ * require.
  */
 static __always_inline bool is_loopback_martian(const struct packet *packet)
 {
@@ -35,8 +37,9 @@ static __always_inline bool is_loopback_martian(const struct packet *packet)
 #define VLAN_NUMBER 0x0fff
 
 /*
- * Whether a packet has more VLAN tags than parse() reads, and those that it reads are priority tags (VLAN 0, IEEE 802.1p). The
- * kernel strips any number of those, so they could hide a loopback address. No host sends such a packet by accident.
+ * Whether a packet has more VLAN tags than parse() reads, and all tags that were read are priority tags (VLAN 0, IEEE
+ * 802.1p). The kernel strips any number of priority tags, so an attacker could use them to hide a loopback address from
+ * this program. No host sends such a packet by accident.
  */
 __noinline bool has_excess_priority_tags(hook_context *context, struct packet *packet, enum reason reason)
 {
@@ -55,8 +58,8 @@ __noinline bool has_excess_priority_tags(hook_context *context, struct packet *p
 }
 
 /*
- * Whether a packet comes from a target's address and passes the reverse path check. Without that check, clients could
- * forge the address. It is a global function because it needs a lot of stack and has two callers.
+ * Whether a packet has a target's source address and passes the reverse path check, which keeps clients from forging
+ * that address. This function is not inlined, because it needs a lot of stack and has two callers.
  */
 __noinline bool is_from_target_host(hook_context *context, struct packet *packet)
 {
@@ -66,7 +69,7 @@ __noinline bool is_from_target_host(hook_context *context, struct packet *packet
 		return false;
 	arrival = packet->egress ? bond_of(context->ingress_ifindex) : packet->interface;
 	if (!arrival)
-		return true; /* a target on this host */
+		return true; /* a target on this host has sent the packet */
 	expected = route_to_source(context, packet, arrival);
 	return expected == arrival || (packet->egress && expected == HOP_UNRESOLVED);
 }
@@ -90,7 +93,7 @@ static __always_inline void guard_note_outbound(hook_context *context, struct pa
 		bpf_map_update_elem(&invitations, &answer, &now, BPF_ANY);
 }
 
-/* Whether a packet matches an open pinhole. A pinhole stays open as long as a NAT mapping would (RFC 4787). */
+/* Whether a packet matches an open firewall pinhole. A pinhole stays open as long as a NAT mapping would (RFC 4787). */
 static __always_inline bool is_solicited(const struct packet *packet, const struct settings *settings)
 {
 	struct flow_key key = packet->key;
@@ -99,7 +102,7 @@ static __always_inline bool is_solicited(const struct packet *packet, const stru
 	return seen && elapsed(*seen, jiffies()) <= settings->udp_retention;
 }
 
-/* Whether a packet may be a SYN. Fragments and truncated headers could hide one. */
+/* Whether a TCP packet may be a SYN. Fragments and truncated packets count as SYNs, because their flags are unknown. */
 static __always_inline bool opens_tcp(const struct packet *packet)
 {
 	return packet->flags & (PACKET_FIRST_FRAGMENT | PACKET_LATER_FRAGMENT) ||
@@ -112,7 +115,7 @@ static __always_inline bool is_icmp_request(hook_context *context, const struct 
 	const struct icmp_header *icmp = packet_at(context, packet->transport, sizeof(*icmp));
 
 	if (packet->flags & PACKET_LATER_FRAGMENT)
-		return false; /* it is harmless without the first fragment */
+		return false; /* the first fragment is checked, and the others are harmless without it */
 	if (!icmp || !packet->transport)
 		return true;
 	if (packet->family == FAMILY_V6)
@@ -137,7 +140,7 @@ __noinline bool guard_refuses(hook_context *context, struct packet *packet)
 			guard_note_outbound(context, packet, settings);
 		return false;
 	}
-	/* Packets for this host itself are left to its firewall. */
+	/* Packets that are addressed to this host are left to the host's own firewall. */
 	if (!is_target_host(packet->family, packet->key.destination) ||
 	    is_own_address(packet->family, packet->key.destination) || is_from_target_host(context, packet))
 		return false;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Finds the next hop in the kernel's routing table, and caches it. A cached hop is looked up again after a second, and when the node
- * raises settings.generation because links, routes or neighbours have changed.
+ * Finds the next hop in the kernel's routing table, and caches it. A cached hop is looked up again after a second, and
+ * whenever user space increments settings.generation because links, routes or neighbours have changed.
  */
 #ifndef WEIR_OUTPUT_NEXT_HOP_H
 #define WEIR_OUTPUT_NEXT_HOP_H
@@ -21,7 +21,10 @@ static __always_inline void hop_to_stack(struct hop *hop, enum reason reason)
 	hop->reason = reason;
 }
 
-/* Maps a failed lookup to a reason. The kernel gives the same result for a local address as for a missing route. */
+/*
+ * Maps a failed route lookup to an enum reason. The kernel returns NOT_FWDED both for a local address and for a missing
+ * route.
+ */
 static __always_inline enum reason fib_failure_reason(long result, const struct bpf_fib_lookup *fib, __u8 family)
 {
 	switch (result) {
@@ -38,7 +41,9 @@ static __always_inline enum reason fib_failure_reason(long result, const struct 
 	}
 }
 
-/* The MTU of an interface; 0 if it does not exist, so that every packet is too large. */
+/*
+ * Returns the MTU of an interface. Returns 0 if the interface does not exist, so that every packet counts as too large.
+ */
 static __always_inline __u16 interface_mtu(hook_context *context, __u32 interface)
 {
 	__u32 mtu = 0;
@@ -49,8 +54,8 @@ static __always_inline __u16 interface_mtu(hook_context *context, __u32 interfac
 }
 
 /*
- * Sets the next hop for a link-local target. The routing table cannot resolve such an address, so the target's zone
- * gives the interface.
+ * Sets the next hop for a link-local target. The routing table cannot resolve such an address, so the interface comes
+ * from the target's IPv6 zone ID.
  */
 static __always_inline void hop_to_link_local(hook_context *context, __u32 index, struct hop *hop)
 {
@@ -65,7 +70,10 @@ static __always_inline bool is_mac(const __u8 *mac)
 	return mac[0] | mac[1] | mac[2] | mac[3] | mac[4] | mac[5];
 }
 
-/* Stores the result of a lookup. Kernels before March 2023 report success also for a neighbour without a MAC. */
+/*
+ * Stores the result of a route lookup in *hop. The MAC is checked too, because kernels before March 2023 report success
+ * even if the neighbour has no MAC.
+ */
 static __always_inline void hop_from_fib(hook_context *context, struct hop *hop, const struct bpf_fib_lookup *fib,
 					 bool is_resolved)
 {
@@ -81,21 +89,21 @@ static __always_inline void hop_from_fib(hook_context *context, struct hop *hop,
 	hop->generation--; /* makes the hop stale, so the next packet looks it up again */
 }
 
-/* The family in which a packet leaves. */
+/* Returns the address family of the outgoing packet, which with a tunnel is that of the outer header. */
 static __always_inline __u8 family_after(const struct packet *packet, const struct rewrite *rewrite)
 {
 	return rewrite->tunnel.family ?: packet->family;
 }
 
-/* Fills all parameters of a lookup but its addresses. */
+/* Fills in the parameters of a route lookup, except for the addresses. */
 static __always_inline void fib_begin(struct bpf_fib_lookup *fib, const struct packet *packet, __u8 family)
 {
-	fib->tot_len = 1; /* makes the lookup report the path MTU without ever exceeding it */
+	fib->tot_len = 1; /* with this length the lookup returns the path MTU, but never fails because of it */
 	fib->ifindex = bond_of(packet->interface);
 	fib->family = family == FAMILY_V4 ? ADDRESS_FAMILY_INET : ADDRESS_FAMILY_INET6;
 }
 
-/* Fills the parameters of the lookup for a packet as it will be after its rewrite. */
+/* Fills in the parameters of a route lookup, using the addresses that the packet will have after its rewrite. */
 static __always_inline void fib_parameters(struct bpf_fib_lookup *fib, const struct packet *packet,
 					   const struct rewrite *rewrite)
 {
@@ -106,9 +114,9 @@ static __always_inline void fib_parameters(struct bpf_fib_lookup *fib, const str
 }
 
 /*
- * Looks up a route. The kernel does that only for packets from an interface with forwarding enabled. Full NAT does not
- * need forwarding, and enabling it would expose the targets. So the node adds a dummy interface that has forwarding
- * enabled but never receives a packet, and the lookup is repeated with that interface.
+ * Looks up a route. bpf_fib_lookup() fails if the incoming interface has IP forwarding disabled. Full NAT does not need
+ * forwarding, and enabling it would expose the targets. So user space creates a dummy interface that has forwarding
+ * enabled but never receives a packet, and a failed lookup is repeated with that interface.
  */
 static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_lookup *fib)
 {
@@ -122,9 +130,9 @@ static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_loo
 }
 
 /*
- * Whether the rewrite gives a packet an address of this host as its source. The routing table is checked too, because
- * the own_addresses map misses an address that moved here while the node's process was not running. An address without
- * a route also counts as local, because the lookup gives the same result for both.
+ * Whether a packet's source will be an address of this host after the rewrite. The routing table is checked as well as
+ * the map own_addresses, because the map is not updated while the daemon is stopped. An address without a route also
+ * counts as local, because the route lookup cannot tell the two cases apart.
  */
 __noinline bool is_local_source(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
@@ -153,7 +161,7 @@ static __always_inline void hop_resolve(hook_context *context, const struct pack
 		hop_to_link_local(context, rewrite->target, &rewrite->hop);
 		return;
 	}
-	/* On the loopback interface, the kernel would give the same answer for a local address as for no route. */
+	/* Detect local destinations first, because the route lookup would not distinguish them from a missing route. */
 	if (address_is_loopback(family, fib.ipv6_dst) ||
 	    (packet->interface == LOOPBACK_INTERFACE && is_own_address(family, fib.ipv6_dst))) {
 		hop_to_stack(&rewrite->hop, REASON_LOCAL_TARGET);
@@ -166,7 +174,7 @@ static __always_inline void hop_resolve(hook_context *context, const struct pack
 		hop_to_stack(&rewrite->hop, fib_failure_reason(result, &fib, family));
 }
 
-/* hop_resolve() as a global function, for the packet in the scratch memory. */
+/* Looks up the next hop for scratch->packet, and stores it in scratch->rewrite. A non-inlined hop_resolve(). */
 __noinline int hop_lookup(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
@@ -199,7 +207,7 @@ static __always_inline void hop_leave_room(struct rewrite *rewrite)
 		rewrite->hop.mtu -= tunnel_overhead(rewrite->tunnel);
 }
 
-/* Sets the next hop in the rewrite of a request. */
+/* Sets the next hop for a client's packet, from the target's cached hop if that is fresh. */
 static __always_inline void route_to_target(hook_context *context, struct scratch *scratch,
 					    const struct settings *settings)
 {
@@ -224,11 +232,12 @@ static __always_inline void route_to_target(hook_context *context, struct scratc
 }
 
 /*
- * A next hop as an array of words, for hashing. Each client has its own route, but nearly all routes lead to a few
- * routers. So a flow record holds only a keyed 64-bit hash of its hop, and the hops are cached by that hash. A reader
- * needs no lock, because it checks its copy against the hash: a hop that was replaced or half-written is a cache miss.
- * The stored hash is XORed with the client's address and port, so a record that was reused for another client is a miss
- * too.
+ * A next hop as an array of words, for hashing.
+ *
+ * Each client has its own route, but nearly all routes lead to a few routers. So a flow record holds only a keyed
+ * 64-bit hash of its next hop, and the hops are cached by that hash. A reader needs no lock, because it checks its copy
+ * of the hop against the hash. A hop that was replaced or half-written is therefore a cache miss. The record stores the
+ * hash XORed with the client's address and port, so a record that was reused for another client also gives a miss.
  */
 union hop_words {
 	struct hop hop;
@@ -250,8 +259,8 @@ static __always_inline union hop_words *client_hop_slot(__u64 hash)
 #define HOP_CHECKED_SHIFT 5 /* flow.hop_checked is in units of 32 jiffies */
 
 /*
- * Copies the cached next hop towards a flow's client. word is the flow's flow_word(). Returns false if the hop must be
- * looked up.
+ * Copies the cached next hop towards a flow's client into *copy. Returns false on a cache miss. "word" is the first 8
+ * bytes of the flow's record, which identify the client.
  */
 static __always_inline bool client_hop_read(union hop_words *copy, const struct flow *flow, __u64 word,
 					    const struct settings *settings, __u32 now)
@@ -274,8 +283,8 @@ static __always_inline void client_hop_store(struct flow *flow, __u64 word, cons
 	__u64 hash = hop_hash(hop, settings);
 	union hop_words *cached = client_hop_slot(hash);
 
-	if (cached &&
-	    hop_hash(cached, settings) != hash) /* a needless write would invalidate the cache line on other CPUs */
+	/* Write only if the hop differs, because a write invalidates the cache line on other CPUs. */
+	if (cached && hop_hash(cached, settings) != hash)
 		*cached = *hop;
 	flow->client_hop = hash ^ client_of(word);
 	flow->hop_checked = jiffies() >> HOP_CHECKED_SHIFT;

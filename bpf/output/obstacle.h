@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* An obstacle is a reason why a packet cannot be redirected straight to its next hop. It decides how TC sends the packet. */
+/*
+ * An obstacle is an enum reason that says why a packet cannot be redirected straight to its next hop. The obstacle
+ * determines how TC sends the packet instead.
+ */
 #ifndef WEIR_OUTPUT_OBSTACLE_H
 #define WEIR_OUTPUT_OBSTACLE_H
 
@@ -13,8 +16,8 @@ static __always_inline bool exceeds_mtu(const struct packet *packet, __u32 mtu)
 }
 
 /*
- * Whether the frame still contains a VLAN tag. At TC the outermost tag has been moved to the socket buffer, so this is a second one.
- * Such a packet belongs to a VLAN device, and is left to the kernel.
+ * Whether the frame has a second VLAN tag. At TC the outermost tag has been moved to the socket buffer's metadata, so
+ * any tag that is left in the frame is an inner one. Such a packet belongs to a VLAN device, and is left to the kernel.
  */
 static __always_inline bool has_inner_vlan_tag(const struct packet *packet)
 {
@@ -22,8 +25,8 @@ static __always_inline bool has_inner_vlan_tag(const struct packet *packet)
 }
 
 /*
- * The obstacle for a packet to a link-local target. A packet that would need the kernel's stack is dropped, because the
- * stack would look for the target on the incoming interface.
+ * Returns the reason that decides how a packet is sent to a link-local target. A packet that would need the kernel's
+ * stack is dropped, because the stack would look for the target on the incoming interface.
  */
 static __always_inline enum reason link_local_obstacle(const struct packet *packet, const struct hop *hop)
 {
@@ -52,8 +55,9 @@ static __always_inline enum reason hop_obstacle(const struct packet *packet, con
 }
 
 /*
- * The obstacle for full NAT and direct server return, which cannot fall back to the kernel's stack. The stack does not
- * forward a packet whose source is this host's address, or whose destination is still the VIP.
+ * Returns the reason why a full-NAT or DSR packet cannot be redirected, or REASON_NONE. These modes cannot fall back to
+ * the kernel's stack, which does not forward a packet whose source is a local address or whose destination is still the
+ * VIP.
  */
 static __always_inline enum reason obstacle_without_stack(const struct packet *packet, const struct rewrite *rewrite)
 {
@@ -75,10 +79,10 @@ static __always_inline enum reason obstacle_without_stack(const struct packet *p
 }
 
 /*
- * Whether a reply that must go through the kernel's stack is passed to it untranslated. That is done in three cases. If
- * the stack will not forward the reply, its ICMP error must go to the target and not to the VIP. If weir_egress runs on
- * the outgoing interface and no tunnel header hides the packet, the reply is translated there. If the VIP is an address
- * of this host, the kernel would drop a translated reply as a martian.
+ * Whether a reply that needs the kernel's stack is passed to the stack untranslated. That is done in three cases.
+ * First, the stack will not forward the reply, so its ICMP error must go to the target and not to the VIP. Second,
+ * weir_egress will translate the reply on the outgoing interface. Third, the VIP is an address of this host, so the
+ * kernel would drop a translated reply as a martian.
  */
 static __always_inline bool is_translated_at_egress(const struct packet *packet, const struct rewrite *rewrite,
 						    const struct hop *hop)
@@ -89,7 +93,7 @@ static __always_inline bool is_translated_at_egress(const struct packet *packet,
 	       is_own_address(packet->family, rewrite->source.address);
 }
 
-/* Maps an obstacle to the reason that applies to a reply. */
+/* Converts the reason why a packet cannot be redirected into the corresponding reason for a reply. */
 static __always_inline enum reason reply_obstacle(const struct packet *packet, const struct rewrite *rewrite,
 						  const struct hop *hop, enum reason obstacle)
 {
@@ -111,14 +115,14 @@ static __always_inline enum reason reply_obstacle(const struct packet *packet, c
 	return is_translated_at_egress(packet, rewrite, hop) ? REASON_REPLY_BY_STACK : obstacle;
 }
 
-/* Whether the packet is passed to the stack unchanged. */
+/* Whether a packet that cannot be redirected for this reason is passed to the stack untranslated. */
 static __always_inline bool stays_untranslated(enum reason obstacle)
 {
 	return obstacle == REASON_REPLY_TTL_EXCEEDED || obstacle == REASON_REPLY_MTU_EXCEEDED ||
 	       obstacle == REASON_REPLY_BY_STACK;
 }
 
-/* Whether the packet is still redirected, but the kernel must resolve the neighbour's MAC. */
+/* Whether this reason only means that the kernel must resolve the neighbour's MAC. The packet is still redirected. */
 static __always_inline bool needs_neighbour_lookup(enum reason obstacle)
 {
 	return obstacle == REASON_NO_NEIGHBOUR || obstacle == REASON_REPLY_NO_NEIGHBOUR ||

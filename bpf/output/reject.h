@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Rejects a refused client immediately: with an RST for TCP, with "port unreachable" for UDP, or with the ICMP error of
- * a router. select/rejection.h decides which clients get an answer. The answer is built in a per-CPU buffer and then
- * replaces the packet, which is sent back to the interface and the MAC that it came from. XDP leaves such packets to
- * TC.
+ * Answers a refused client immediately: with an RST for TCP, with "port unreachable" for UDP, or with "packet too big"
+ * or "time exceeded" as a router would. select/rejection.h decides which clients get an answer. The answer is built in
+ * a per-CPU buffer and then replaces the packet, which is sent back to the interface and the MAC that it came from. XDP
+ * leaves such packets to TC.
  */
 #ifndef WEIR_OUTPUT_REJECT_H
 #define WEIR_OUTPUT_REJECT_H
@@ -52,8 +52,9 @@ static __always_inline bool may_answer(hook_context *context, const struct packe
 }
 
 /*
- * Returns a length unchanged, but with bounds that verifiers before 6.3 can see. They forget a comparison when a register is copied,
- * but they follow a mask and an addition. The length must be at least that of an IPv4 header.
+ * Returns the length unchanged, but with bounds that verifiers before Linux 6.3 can track. Those verifiers forget the
+ * result of a comparison when a register is copied, but they do track a mask and an addition. The length must be at
+ * least the size of an IPv4 header.
  */
 static __always_inline __u32 answer_bound(__u32 length)
 {
@@ -69,7 +70,7 @@ static __always_inline __u32 answer_header_length(const struct packet *packet)
 	return packet->family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);
 }
 
-/* Writes the IP header of an answer whose payload has this length. */
+/* Writes the IP header of an RST or ICMP error to the packet's sender. "length" is the length of the IP payload. */
 static __always_inline void answer_ip_header(struct answer *answer, const struct packet *packet, __u8 protocol,
 					     __u32 length)
 {
@@ -118,14 +119,17 @@ __noinline int answer_checksum(struct packet *packet, __u32 protocol, __u32 leng
 
 		if (part > CHECKSUM_PART)
 			part = CHECKSUM_PART;
-		barrier_var(part); /* as in answer_bound() */
+		barrier_var(part); /* makes the compiler keep the following mask, which old verifiers need */
 		part &= 511;
 		sum += bpf_csum_diff(NULL, 0, (__be32 *)(answer->packet + answer_header_length(packet) + at), part, 0);
 	}
 	return (__u16)~checksum_fold(sum);
 }
 
-/* Builds the RST for a packet (RFC 9293 section 3.10.7.1), or the challenge for a SYN. Returns its length, or 0 if there is none. */
+/*
+ * Builds the RST for a packet (RFC 9293 section 3.10.7.1) or, with REASON_SYN_CHALLENGED, the ACK that challenges a
+ * SYN. Returns the answer's length, or 0 on failure.
+ */
 __noinline int answer_tcp(hook_context *context, struct packet *packet, enum reason reason)
 {
 	struct answer *answer = answer_find();
@@ -139,7 +143,7 @@ __noinline int answer_tcp(hook_context *context, struct packet *packet, enum rea
 	if (!request)
 		return 0;
 	header = answer_header_length(packet);
-	/* The length in the IP header of a GSO packet may be too small (BIG TCP). */
+	/* Use the frame's length for a GSO packet, because its IP header may state too small a length (BIG TCP). */
 	data = (packet->flags & PACKET_GSO ? hook_length(context) : packet->network + packet->bytes) -
 	       packet->transport - request->doff * 4;
 	answer_ip_header(answer, packet, IPPROTO_TCP, sizeof(*reset));
@@ -163,8 +167,9 @@ __noinline int answer_tcp(hook_context *context, struct packet *packet, enum rea
 }
 
 /*
- * Builds "packet too big" with this MTU, "time exceeded", or for other reasons "port unreachable". It quotes as much of the packet as
- * is allowed. Returns the length of the answer, or 0 if there is none.
+ * Builds an ICMP error that quotes as much of the packet as is allowed. Depending on the reason, the error is "packet
+ * too big" with this MTU, "time exceeded" or "port unreachable". Returns the error's length, or 0 if none is to be
+ * sent.
  */
 __noinline int answer_icmp(hook_context *context, struct packet *packet, enum reason reason, __u32 mtu)
 {
@@ -230,8 +235,8 @@ static __always_inline bool answer_untag(hook_context *context, struct answer_ta
 
 /*
  * Resizes the packet to this length after the Ethernet header, and cancels any pending checksum offload. The kernel
- * cancels the offload only when the start of the checksummed data is cut off, so the packet is first extended and then
- * trimmed at the front.
+ * cancels the offload only if the start of the checksummed data is removed. So the packet is first extended at the end,
+ * and then trimmed at the front.
  */
 static __always_inline bool answer_resize(hook_context *context, __u32 length)
 {
@@ -239,7 +244,7 @@ static __always_inline bool answer_resize(hook_context *context, __u32 length)
 	       !bpf_skb_adjust_room(context, -HEADERS_MAX, BPF_ADJ_ROOM_MAC, 0);
 }
 
-/* Replaces the IP packet with the one in the buffer. The frame keeps its MACs and its VLAN tags. */
+/* Replaces the IP packet with the packet in the per-CPU answer buffer. The frame keeps its MACs and its VLAN tags. */
 __noinline bool answer_store(hook_context *context, __u32 length)
 {
 	struct answer_tag outer = {}, inner = {};
@@ -269,7 +274,10 @@ __noinline int answer_send(hook_context *context, __u32 length)
 	return bpf_redirect(context->ifindex, 0);
 }
 
-/* Turns a deleted flow's segment into an RST, and injects a copy at ingress, which deleted.h forwards to the other endpoint. */
+/*
+ * Resets the receiver of a deleted flow's segment. The segment is turned into an RST and a copy is injected at ingress,
+ * where track_deleted() forwards it.
+ */
 __noinline int reset_other_endpoint(hook_context *context, struct packet *packet)
 {
 	struct tcphdr *tcp = packet ? tcp_header(context, packet) : NULL;
@@ -287,9 +295,9 @@ __noinline int reset_other_endpoint(hook_context *context, struct packet *packet
 }
 
 /*
- * The MTU to report in a "packet too big" error. A local socket sends packets of 64 kB to a local address. For a local
- * IPv6 address, Linux ignores a reported MTU unless it is below the MTU of that address's interface. So a local IPv6
- * client is told the minimum MTU.
+ * Returns the MTU to report in a "packet too big" error. An IPv6 client on this host is told the minimum MTU. Such a
+ * client sends packets of 64 kB, and Linux ignores a reported MTU for a local address unless it is below the MTU of
+ * that address's interface.
  */
 static __always_inline __u32 reported_mtu(const struct packet *packet, const struct hop *hop)
 {
@@ -298,7 +306,9 @@ static __always_inline __u32 reported_mtu(const struct packet *packet, const str
 		       hop->mtu;
 }
 
-/* Answers the packet, which is refused for scratch->reason, and returns the verdict. If it gets no answer, it is just dropped. */
+/*
+ * Answers a refused packet according to scratch->reason, or just drops it if no answer is allowed. Returns the verdict.
+ */
 __noinline int reject(hook_context *context, struct scratch *scratch)
 {
 	struct packet *packet;

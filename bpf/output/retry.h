@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Replaces a target's refusal with the client's saved SYN, and injects it at the SYN's original interface. See
- * flow/retry.h.
+ * When a target refuses a SYN, replaces the refusal with the client's saved SYN and injects that SYN at its original
+ * interface. See flow/retry.h.
  */
 #ifndef WEIR_OUTPUT_RETRY_H
 #define WEIR_OUTPUT_RETRY_H
@@ -29,7 +29,8 @@ __noinline int syn_restore(struct scratch *scratch, struct syn_arrival *arrival)
 
 	if (!saved || !answer || !arrival)
 		return 0;
-	packet = &scratch->packet; /* answer_ip_header() swaps these addresses */
+	/* Describe the packet as going from the VIP to the client, because answer_ip_header() swaps the addresses. */
+	packet = &scratch->packet;
 	__builtin_memcpy(packet->key.source, scratch->entry.addresses.vip, sizeof(packet->key.source));
 	__builtin_memcpy(packet->key.destination, scratch->entry.addresses.client, sizeof(packet->key.destination));
 	arrival->interface = saved->interface;
@@ -50,7 +51,9 @@ __noinline int syn_restore(struct scratch *scratch, struct syn_arrival *arrival)
 	return answer_header_length(packet) + length;
 }
 
-/* Replaces a target's refusal with the saved SYN, and returns the verdict. */
+/*
+ * Replaces a target's RST or ICMP error with the client's saved SYN, so that the SYN is retried. Returns the verdict.
+ */
 __noinline int retry_syn(hook_context *context, struct scratch *scratch)
 {
 	struct syn_arrival arrival = {};

@@ -19,7 +19,10 @@
 
 #include "output/next_hop.h"
 
-/* The interface of the route to a packet's source. HOP_STACK if there is no route, HOP_UNRESOLVED if the lookup cannot tell. */
+/*
+ * Returns the outgoing interface of the route back to a packet's source. Returns HOP_STACK if there is no route, and
+ * HOP_UNRESOLVED if the lookup is inconclusive.
+ */
 static __always_inline __u32 route_to_source(hook_context *context, const struct packet *packet, __u32 arrival)
 {
 	/* A length of 1 keeps the lookup from failing because of the path MTU. */
@@ -39,8 +42,8 @@ static __always_inline __u32 route_to_source(hook_context *context, const struct
 }
 
 /*
- * Whether the packet has a VLAN tag and the expected interface is a stacked device, such as a VLAN device or a bridge,
- * that could receive it.
+ * Whether the packet has a VLAN tag and "expected" is a VLAN device, bridge or bond, which could be the packet's real
+ * incoming interface.
  */
 static __always_inline bool may_be_tagged(const struct packet *packet, __u32 expected)
 {
@@ -58,7 +61,7 @@ __noinline bool is_from_target(hook_context *context, struct packet *packet, __u
 	if (!packet || !settings)
 		return false;
 	arrival = bond_of(context->ingress_ifindex);
-	/* Packets that this host sends did not arrive on an interface. */
+	/* A packet that this host has sent cannot be forged, and has no incoming interface to check. */
 	if (!arrival || arrival == LOOPBACK_INTERFACE)
 		return true;
 	target = bpf_map_lookup_elem(&targets, &index);

@@ -7,11 +7,11 @@
 #include "output/obstacle.h"
 
 /*
- * This mark in the control buffer (skb->cb) tells weir_egress that a packet is translated already, which saves a lookup. The control
- * buffer survives from one TC hook to the next, but the stack and queues overwrite it.
+ * These two values in skb->cb mark a packet as already translated, which saves weir_egress a lookup. skb->cb is
+ * preserved from one TC hook to the next, but the stack and queueing disciplines overwrite it.
  */
 #define SENT_MARK_0 0x77656972
-#define SENT_MARK_1 0xffffffff /* the stack stores lengths of IP options here, and none is that large */
+#define SENT_MARK_1 0xffffffff /* cannot occur by chance: the stack keeps small IP option lengths in this word */
 
 static __always_inline void mark_sent(hook_context *context)
 {
@@ -35,7 +35,7 @@ static __always_inline int drop(enum reason reason)
 	return TC_ACT_SHOT;
 }
 
-/* Sends to a link-local target through the interface of its zone. The kernel resolves the neighbour and writes the MACs. */
+/* Sends a packet to a link-local target through the interface of its IPv6 zone ID. The kernel fills in the MACs. */
 __noinline int send_link_local(struct rewrite *rewrite)
 {
 	struct bpf_redir_neigh next = { .nh_family = ADDRESS_FAMILY_INET6 };
@@ -76,9 +76,10 @@ __noinline int send_to_neighbour(hook_context *context, struct packet *packet, s
 }
 
 /*
- * Whether a packet for this host must be redirected to the loopback interface. With route_localnet, Linux accepts 127.0.0.0/8 from
- * other interfaces, but it never accepts ::1 (RFC 4291 section 2.5.3). It also refuses a packet whose source is one of its own
- * addresses: the VIP when this host is the client, or the source address of a peer's flow to a server on this host.
+ * Whether a packet for this host must be redirected to the loopback interface, because Linux would refuse it on any
+ * other. There are two cases. First, the destination is ::1, for which IPv6 has no route_localnet (RFC 4291 section
+ * 2.5.3). Second, the source is a local address. That is the VIP if this host is the client, or the full-NAT source
+ * address of a peer's flow to a server on this host.
  */
 static __always_inline bool needs_loopback(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
@@ -96,15 +97,15 @@ static __always_inline int deliver_locally(hook_context *context, struct packet 
 	if (!needs_loopback(context, packet, rewrite))
 		return TC_ACT_UNSPEC;
 	mark_sent(context);
-	/* The loopback interface drops packets for another MAC than its own. */
+	/* Set the destination MAC to zeros, because the loopback interface drops frames for any other MAC. */
 	if (bpf_skb_store_bytes(context, offsetof(struct ethhdr, h_dest), loopback_mac, sizeof(loopback_mac), 0))
 		return drop(REASON_REWRITE_FAILED);
 	return bpf_redirect(LOOPBACK_INTERFACE, BPF_F_INGRESS);
 }
 
 /*
- * Whether other fragments of this datagram may be too large for the next hop. Then all of them must go through the stack: with
- * conntrack, the kernel reassembles the datagram before it fragments it again.
+ * Whether other fragments of this datagram may be too large for the next hop. If so, all fragments must go through the
+ * stack, because with conntrack the kernel waits to reassemble the whole datagram before fragmenting it again.
  */
 static __always_inline bool may_be_refragmented(hook_context *context, const struct packet *packet, __u32 mtu)
 {
@@ -113,8 +114,8 @@ static __always_inline bool may_be_refragmented(hook_context *context, const str
 }
 
 /*
- * Returns the reason why a packet cannot be redirected to its next hop, or REASON_NONE. At egress there is none, because the stack
- * has routed the packet.
+ * Returns the reason why a packet cannot be redirected to its next hop, or REASON_NONE. The result at egress is always
+ * REASON_NONE, because the stack has already routed the packet.
  */
 __noinline enum reason obstacle_of(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {

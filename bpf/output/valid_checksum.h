@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Verifies a TCP checksum at TC, before the payload is copied to another segment. It overwrites the per-CPU buffer for answers. */
+/*
+ * Verifies a TCP checksum at TC, before the payload is copied to another segment. These functions use the per-CPU
+ * struct answer as a temporary buffer.
+ */
 #ifndef WEIR_OUTPUT_VALID_CHECKSUM_H
 #define WEIR_OUTPUT_VALID_CHECKSUM_H
 

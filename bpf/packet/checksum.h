@@ -5,7 +5,7 @@
 
 #include "packet/packet.h"
 
-/* The delta for decrementing the TTL of IPv4. */
+/* The checksum delta for decrementing the IPv4 TTL. */
 #define TTL_DELTA ((__u16)~bpf_htons(0x0100))
 
 /*
@@ -23,7 +23,10 @@ static __always_inline __u16 checksum_fold(__u64 sum)
 	return sum;
 }
 
-/* The delta for replacing an address of 1 or 4 words. It is folded to 20 bits, so that several deltas can be added. */
+/*
+ * Returns the checksum delta for replacing an address of 1 or 4 words. The result is folded to 20 bits, so that several
+ * deltas can be added without overflow.
+ */
 static __always_inline __u32 checksum_address_delta(const __be32 *from, const __be32 *to, int words)
 {
 	__u64 sum = 0;
@@ -40,7 +43,10 @@ static __always_inline __u32 checksum_offset(__u8 protocol)
 	return protocol == IPPROTO_UDP ? offsetof(struct udphdr, check) : offsetof(struct tcphdr, check);
 }
 
-/* The sum of the pseudo header for this transport length. It serves IPv4 too, whose unused address words are zero. */
+/*
+ * Returns the sum of the TCP or UDP pseudo header. The code works for both families, because the unused words of an
+ * IPv4 address are zero.
+ */
 static __always_inline __u16 checksum_pseudo(const struct flow_key *key, __u32 length)
 {
 	__u64 sum = (__u64)bpf_htons(key->protocol) + bpf_htons(length);
@@ -51,7 +57,7 @@ static __always_inline __u16 checksum_pseudo(const struct flow_key *key, __u32 l
 	return checksum_fold(sum);
 }
 
-/* Applies a delta, or the sum of a few: HC' = ~(~HC + delta). */
+/* Applies a delta, or the sum of a few deltas, to a checksum: HC' = ~(~HC + delta), as in RFC 1624. */
 static __always_inline __u16 checksum_apply(__u16 checksum, __u32 delta)
 {
 	__u32 sum = (__u16)~checksum + delta;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Arithmetic and memory helpers, written so that the verifier and every architecture accept them. */
+/* Arithmetic and memory helpers that pass the verifier of every supported kernel and work on every architecture. */
 #ifndef WEIR_PACKET_COMPILER_H
 #define WEIR_PACKET_COMPILER_H
 
@@ -11,22 +11,22 @@
 
 #define READ_ONCE(place) (*(const volatile typeof(place) *)&(place))
 
-/* Only kernels for x86 have this type. */
+/* Only x86 kernels have this type, so is_x86() uses it to detect the architecture. */
 struct cpuinfo_x86 {
 	int x86;
 };
 
-/* Decided when the program is loaded, so the other branch costs nothing. */
+/* Whether the kernel runs on x86. CO-RE resolves this at load time, so the test costs nothing at run time. */
 static __always_inline bool is_x86(void)
 {
 	return bpf_core_type_exists(struct cpuinfo_x86);
 }
 
 /*
- * Returns the pointer, and orders loads through it after the load that produced the value. x86 always keeps loads in
- * order. arm64 does so only if the later load's address depends on the earlier load's result, so this creates such a
- * dependency. Call it before comparing the value, because afterwards the compiler may substitute the other operand and
- * lose the dependency.
+ * Returns "pointer", and ensures that loads through the result happen after the load that produced "value". x86 always
+ * keeps loads in order. arm64 does so only if the later load's address depends on the earlier load's result, so this
+ * function creates such a dependency. Call it before comparing "value" with anything. After a comparison, the compiler
+ * may substitute the other operand for "value" and so remove the dependency.
  */
 static __always_inline void *load_after(__u64 value, const void *pointer)
 {
@@ -44,7 +44,10 @@ static __always_inline __u32 jiffies(void)
 	return bpf_jiffies64();
 }
 
-/* Jiffies from one time to another. A time that another CPU has written may be a tick ahead, which counts as 0. */
+/*
+ * Returns the jiffies from one time to another, or 0 if "from" is later. That happens if another CPU has just written
+ * it.
+ */
 static __always_inline __u32 elapsed(__u32 from, __u32 to)
 {
 	__s32 passed = to - from;
@@ -65,7 +68,7 @@ static __always_inline __u32 branchless_min(__u32 one, __u32 other)
 {
 	__s32 difference = one - other, sign = difference >> 31;
 
-	barrier_var(sign); /* or the compiler turns this into a branch again */
+	barrier_var(sign); /* keeps the compiler from turning the mask into a branch */
 	return other + (difference & sign);
 }
 

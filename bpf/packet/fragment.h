@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Only the first fragment of a datagram contains the ports, so they are stored for the later fragments. This is done
- * for all datagrams, even those that are not ours. So if a fragment has no stored ports, it has overtaken the first
- * fragment, or the first fragment took another path.
+ * Only the first fragment of a datagram contains the ports, so this code stores them for the later fragments. It does
+ * so for all datagrams, even those that are not ours. Therefore a fragment without stored ports has either overtaken
+ * the first fragment, or taken a different path from it.
  */
 #ifndef WEIR_PACKET_FRAGMENT_H
 #define WEIR_PACKET_FRAGMENT_H
@@ -46,8 +46,8 @@ __noinline int fragment_store_ports(struct packet *packet)
 }
 
 /*
- * Records that the first fragment did not arrive in time, by storing port 0, so that the other fragments do not wait
- * for it.
+ * Records that a datagram's first fragment did not arrive in time, so that further fragments do not wait for it. The
+ * marker is a stored port of 0.
  */
 static __always_inline void fragment_give_up(struct packet *packet)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Hash functions. The node and its tests implement the same ones in Java. */
+/* Hash functions. The Java code and its tests implement the same functions. */
 #ifndef WEIR_PACKET_HASH_H
 #define WEIR_PACKET_HASH_H
 

@@ -6,13 +6,13 @@
 #include "packet/parse.h"
 #include "packet/rewrite.h"
 
-/* RFC 792 and RFC 4443: destination unreachable, time exceeded, parameter problem; ICMPv6 adds packet too big. */
+/* The types of ICMP errors (RFC 792) and the range of types of ICMPv6 errors (RFC 4443). */
 #define ICMP_DESTINATION_UNREACHABLE 3
 #define ICMP_TIME_EXCEEDED 11
 #define ICMP_PARAMETER_PROBLEM 12
 #define ICMPV6_FIRST_ERROR 1
 #define ICMPV6_LAST_ERROR 4
-#define ICMP_NO_ROUTE 0 /* a code of "unreachable", in both families */
+#define ICMP_NO_ROUTE 0 /* this code of "destination unreachable" is the same in ICMP and ICMPv6 */
 #define ICMP_HOST_UNREACHABLE 1
 #define ICMPV6_ADDRESS_UNREACHABLE 3
 
@@ -100,11 +100,14 @@ static __always_inline enum reason parse_quote(hook_context *context, const stru
 		return REASON_TRUNCATED;
 	quote->key.source_port = ports->dest;
 	quote->key.destination_port = ports->source;
-	/* A real error is addressed to the source of the quoted packet, so any other is forged. */
+	/* A real ICMP error is addressed to the source of the quoted packet. Ignore any other error as forged. */
 	return same_address(quote->key.destination, packet->key.destination) ? REASON_NONE : REASON_ICMP_UNMATCHED;
 }
 
-/* The offset of the quoted transport header. It is masked because verifiers before 6.2 forget the bound that packet_at() checks. */
+/*
+ * Returns the offset of the transport header that an ICMP error quotes. The offset is masked because verifiers before
+ * Linux 6.2 forget the bound that packet_at() checks.
+ */
 static __always_inline __u32 quoted_transport(const struct quote *quote)
 {
 	__u32 transport = quote->transport;
@@ -113,7 +116,10 @@ static __always_inline __u32 quoted_transport(const struct quote *quote)
 	return transport;
 }
 
-/* Updates the quoted transport checksum. Returns false if the quote has none, for example because it ends before it. */
+/*
+ * Updates the TCP or UDP checksum in the packet that an ICMP error quotes. Returns false if there is no checksum, for
+ * example because the quoted part is too short.
+ */
 static __always_inline bool quote_fix_transport(hook_context *context, const struct packet *packet,
 						const struct quote *quote, __u32 delta)
 {
@@ -127,7 +133,10 @@ static __always_inline bool quote_fix_transport(hook_context *context, const str
 	return true;
 }
 
-/* Updates the ICMP checksum. pseudo_delta is the change of the outer addresses, which only the checksum of ICMPv6 covers. */
+/*
+ * Updates the ICMP checksum. pseudo_delta is the delta for the outer addresses, and applies only to ICMPv6, whose
+ * checksum covers a pseudo header.
+ */
 static __always_inline bool icmp_fix_checksum(hook_context *context, const struct packet *packet, __u32 delta,
 					      __u32 pseudo_delta)
 {
@@ -153,7 +162,7 @@ static __always_inline int quote_rewrite(hook_context *context, const struct pac
 {
 	__u32 header_delta = rewrite_port_delta(rewrite) + mode_delta;
 	__u32 transport_delta = rewrite_address_delta(rewrite) + header_delta;
-	/* In an IPv4 quote, the change of the header checksum cancels out the change of the addresses. */
+	/* In a quoted IPv4 header, the updated header checksum cancels out the change of the addresses. */
 	__u32 delta = packet->family == FAMILY_V6 ? transport_delta : header_delta;
 
 	if (!rewrite_network(context, packet->family, quote->network, &rewrite->destination, &rewrite->source, false) ||

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Facts about this host's interfaces and addresses. BPF programs cannot ask the kernel for them, so the node writes them to maps. */
+/*
+ * Looks up this host's interfaces and addresses. BPF programs cannot ask the kernel for this information, so user space
+ * writes it to maps.
+ */
 #ifndef WEIR_PACKET_INTERFACE_H
 #define WEIR_PACKET_INTERFACE_H
 
@@ -30,8 +33,8 @@ static __always_inline bool is_special_interface(__u32 interface)
 }
 
 /*
- * The bond that an interface is a member of, or else the interface itself. XDP reports the member, but addresses, routes and
- * listeners belong to the bond.
+ * Returns the bond that an interface is a member of, or else the interface itself. XDP reports the member as the
+ * incoming interface, but addresses, routes and listeners belong to the bond.
  */
 static __always_inline __u32 bond_of(__u32 interface)
 {
@@ -40,7 +43,7 @@ static __always_inline __u32 bond_of(__u32 interface)
 	return link && link->master ? link->master : interface;
 }
 
-/* Whether an interface stays attached only for its existing connections, and accepts no new ones. */
+/* Whether an interface has lost its listeners, so that it serves only existing connections. */
 __noinline bool is_retiring(__u32 interface)
 {
 	struct retiring_link key = { .interface = bond_of(interface) };
@@ -66,7 +69,7 @@ static __always_inline bool is_target_host(__u8 family, const __be32 *address)
 
 __noinline bool is_local_mac(__u64 mac_key)
 {
-	__u64 key = mac_key; /* before Linux 6.2, a global function's argument cannot be a map key */
+	__u64 key = mac_key; /* copied, because before Linux 6.2 a global function's argument cannot be a map key */
 
 	return bpf_map_lookup_elem(&local_macs, &key) != NULL;
 }
@@ -77,8 +80,8 @@ static __always_inline __u64 local_mac_key(const void *frame, __u32 interface)
 }
 
 /*
- * Whether a frame is for this host. A promiscuous NIC or a flooding switch also delivers frames for other hosts; forwarding
- * them would duplicate the work of the host that they are for. The frame has at least eight bytes.
+ * Whether a frame's destination MAC belongs to this host. A promiscuous NIC or a flooding switch also delivers frames
+ * for other hosts, and forwarding those would duplicate packets. The frame must be at least eight bytes long.
  */
 static __always_inline bool is_for_this_host(const void *frame, __u32 interface, const struct settings *settings)
 {

@@ -30,7 +30,7 @@ static __always_inline bool ipv4_write(hook_context *context, const struct ip_fi
 	if (!words)
 		return false;
 	((__be16 *)words)[-1] = bpf_htons(ETH_P_IP);
-	/* Whole words are written, because the CPU would stall on reading single fields back for the checksum. */
+	/* Write whole words and compute the checksum from registers. Reading narrow stores back would stall the CPU. */
 	words[0] = first;
 	words[1] = second;
 	words[2] = third | ~checksum_fold((__u64)first + second + third + from + to) << 16;
@@ -61,8 +61,8 @@ static __always_inline bool ipv6_write(hook_context *context, const struct ip_fi
 }
 
 /*
- * Writes the IP header and the EtherType. The overwritten bytes must count as zero in a CHECKSUM_COMPLETE sum. Returns
- * false if the packet must be dropped.
+ * Writes the IP header and the EtherType. Returns false if the packet must be dropped. The old bytes at the header's
+ * position must not be included in skb->csum (CHECKSUM_COMPLETE), because they are not subtracted from it.
  */
 static __always_inline bool ip_write(hook_context *context, __u8 family, const struct ip_fields *fields,
 				     const __be32 *from, const __be32 *to)

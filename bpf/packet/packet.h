@@ -19,17 +19,17 @@ enum tcp_flag {
 	TCP_RST = 4,
 	TCP_PSH = 8,
 	TCP_ACK = 16,
-	TCP_SYN_FIN_RST = TCP_FIN | TCP_SYN | TCP_RST, /* any of these may change a flow */
+	TCP_SYN_FIN_RST = TCP_FIN | TCP_SYN | TCP_RST, /* any of these flags may change a flow's state */
 };
 
 enum packet_flag {
 	PACKET_VLAN = 1,
 	PACKET_OPTIONS = 2,
 	PACKET_FIRST_FRAGMENT = 4,
-	PACKET_LATER_FRAGMENT = 8, /* has no ports of its own */
+	PACKET_LATER_FRAGMENT = 8, /* a fragment other than the first, which has no transport header */
 	PACKET_DONT_FRAGMENT = 32, /* must not be fragmented in transit: IPv6, or IPv4 with DF */
 	PACKET_GSO = 16, /* will be cut into segments with packet.gso_size bytes of payload */
-	PACKET_MULTI_BUFFER = 128, /* spans several buffers */
+	PACKET_MULTI_BUFFER = 128, /* the packet spans several XDP buffers */
 };
 
 /*
@@ -74,7 +74,7 @@ static __always_inline bool address_is_link_local(__u8 family, const __be32 *add
 	return family == FAMILY_V6 && (bpf_ntohl(address[0]) & 0xffc00000) == 0xfe800000;
 }
 
-#define LOOPBACK_INTERFACE 1 /* in every network namespace */
+#define LOOPBACK_INTERFACE 1 /* the index of "lo" is the same in every network namespace */
 
 /* 127.0.0.0/8 */
 static __always_inline bool is_loopback_net(__be32 address)
@@ -89,7 +89,7 @@ static __always_inline bool address_is_loopback(__u8 family, const __be32 *addre
 	return !address[0] && !address[1] && !address[2] && address[3] == bpf_htonl(1);
 }
 
-/* The XOR of an address's words, which for IPv4 is the address. */
+/* Returns the XOR of an address's four words. For IPv4 the result is the address itself. */
 static __always_inline __be32 address_word(const __be32 *address)
 {
 	return address[0] ^ address[1] ^ address[2] ^ address[3];
@@ -124,7 +124,7 @@ static __always_inline struct tcphdr *tcp_header(const hook_context *context, co
 {
 	__u32 offset = packet->transport;
 
-	barrier_var(offset); /* prevents reuse of a stack copy, whose bounds old verifiers lose */
+	barrier_var(offset); /* keeps the compiler from reusing a stack copy, whose bounds old verifiers forget */
 	return packet_at(context, offset, sizeof(struct tcphdr));
 }
 
@@ -133,7 +133,10 @@ static __always_inline __u32 tcp_payload_length(const struct packet *packet, con
 	return packet->bytes - (packet->transport - packet->network) - tcp->doff * 4;
 }
 
-/* Whether the packet is a broadcast or multicast by its Ethernet or IP address, or comes from outside for a loopback address. */
+/*
+ * Whether the packet's destination MAC or IP address is a broadcast or multicast address. Also true for a packet from
+ * the network that is addressed to a loopback address.
+ */
 static __always_inline bool is_multicast(hook_context *context, const struct packet *packet)
 {
 	const struct ethhdr *ethernet = packet_at(context, 0, sizeof(*ethernet));

@@ -45,7 +45,10 @@ struct ipv6_fragment {
 	__be32 identification;
 };
 
-/* Whether size bytes at an offset end after the IP packet. The frame may be longer, because Ethernet pads it. */
+/*
+ * Whether the "size" bytes at an offset extend past the end of the IP packet. The frame may be longer than the IP
+ * packet, because Ethernet pads it.
+ */
 static __always_inline bool exceeds_ip_length(const struct packet *packet, __u32 offset, __u32 size)
 {
 	return offset + size > packet->network + packet->bytes && !(packet->flags & PACKET_GSO);
@@ -98,7 +101,7 @@ static __always_inline enum reason parse_ipv4(struct packet *packet, struct curs
 	packet->bytes = bpf_ntohs(ip->tot_len);
 	if (ip->version != 4 || header < sizeof(*ip))
 		return REASON_TRUNCATED;
-	/* A segmented packet above 64 KiB has a total length of 0 (BIG TCP). */
+	/* GSO packets are exempt from this check, because above 64 KiB their total length is 0 (BIG TCP). */
 	if (packet->bytes < header && !(packet->flags & PACKET_GSO))
 		return REASON_TRUNCATED;
 	packet->family = FAMILY_V4;
@@ -185,7 +188,10 @@ static __always_inline enum reason parse_ipv6(struct packet *packet, struct curs
 	return REASON_NONE;
 }
 
-/* The general parser, for all packets that parse_plain() declines. It is a global function, so the verifier checks it once. */
+/*
+ * The general parser, for all packets that the fast parser parse_plain() cannot handle. This function is global, so
+ * that the verifier checks it only once.
+ */
 __noinline enum reason parse_any(hook_context *context, struct packet *packet)
 {
 	struct cursor cursor = { packet_pointer(context, data), packet_pointer(context, data_end) };
@@ -246,7 +252,7 @@ static __always_inline bool parse_plain_ipv4(struct packet *packet, const struct
 
 static __always_inline bool parse_plain_ipv6(struct packet *packet, const struct ipv6hdr *ip)
 {
-	/* Leave ::/32 to parse_any(). It contains the loopback address, but no address of a real host. */
+	/* Leave addresses in ::/32 to parse_any(). That prefix contains the loopback address, but no real host. */
 	if (ip->version != 6 || !ip->saddr.in6_u.u6_addr32[0] || !ip->daddr.in6_u.u6_addr32[0])
 		return false;
 	packet->family = FAMILY_V6;
@@ -280,9 +286,9 @@ static __always_inline bool parse_plain_transport(struct packet *packet, const s
 }
 
 /*
- * Parses the common case, which is 13 ns faster than parse_any(): unfragmented TCP or UDP, without IP options or extension
- * headers. Returns false for all other packets, and for those with loopback addresses, which output/guard.h must see.
- * The family is a constant.
+ * Parses the common case 13 ns faster than parse_any(): unfragmented TCP or UDP, without IP options or extension
+ * headers. Returns false for all other packets, and also for packets with a loopback address, which output/guard.h must
+ * check. "family" must be a compile-time constant.
  */
 static __always_inline bool parse_plain_family(hook_context *context, struct packet *packet, enum family family)
 {

@@ -8,7 +8,7 @@
 
 #include "packet/packet.h"
 
-#define PROXY_OFFSETS 256 /* more than the longest headers of IP, TCP and the PROXY protocol together */
+#define PROXY_OFFSETS 256 /* bounds offsets for the verifier; exceeds the IP, TCP and PROXY headers together */
 
 /* Appends bytes. The length must be a compile-time constant. */
 static __always_inline __u32 append(struct answer *answer, __u32 at, const void *bytes, __u32 length)
@@ -22,7 +22,10 @@ static __always_inline __u32 append_byte(struct answer *answer, __u32 at, __u8 b
 	return append(answer, at, &byte, 1);
 }
 
-/* Appends a separator, unless that is 0, and a number below 65,536 in this base. */
+/*
+ * Appends a separator character, unless it is 0, and then a number as text in this base. The number must be below
+ * 65,536.
+ */
 __noinline int append_number(__u32 at, __u32 separator, __u32 number, __u32 base)
 {
 	struct answer *answer = answer_find();
@@ -42,7 +45,10 @@ __noinline int append_number(__u32 at, __u32 separator, __u32 number, __u32 base
 	return at;
 }
 
-/* Returns a bit for each group of an IPv6 address that "::" replaces: the first longest run of two or more zeros (RFC 5952). */
+/*
+ * Returns a bit mask of the 16-bit groups of an IPv6 address that are written as "::". They are the longest run of two
+ * or more zero groups, or the first such run if there is a tie (RFC 5952).
+ */
 static __always_inline __u32 elided_groups(const __be16 *groups)
 {
 	__u32 starts = 0, length = 1;
@@ -57,8 +63,9 @@ static __always_inline __u32 elided_groups(const __be16 *groups)
 }
 
 /*
- * Appends one 16-bit group of an IPv6 address. A run of elided groups writes the first colon of "::". The second colon
- * is the next group's separator, or is written here if the run ends the address.
+ * Appends one 16-bit group of an IPv6 address as text. The bit mask "elided" marks the groups that "::" replaces. The
+ * first of them writes one colon. The second colon comes from the next group's separator or, if the address ends in
+ * "::", from the last group.
  */
 static __always_inline __u32 append_group(struct answer *answer, __u32 at, __u32 index, __u32 group, __u32 elided)
 {
@@ -67,7 +74,7 @@ static __always_inline __u32 append_group(struct answer *answer, __u32 at, __u32
 	return index == 7 || !(elided << 1 >> index & 1) ? append_byte(answer, at, ':') : at;
 }
 
-/* Appends a space and the client's address, or the VIP. */
+/* Appends a space and an address as text: the VIP if is_vip is set, and otherwise the client's address. */
 __noinline int append_address(__u32 at, struct flow_entry *entry, bool is_vip)
 {
 	struct answer *answer = answer_find();
@@ -109,7 +116,9 @@ static __always_inline __u32 append_v2(struct answer *answer, __u32 at, const st
 {
 	const bool v4 = entry->flow.family == FAMILY_V4;
 
-	/* The signature, version 2 with the command PROXY, TCP over this family, and the length of the rest. */
+	/*
+	 * These 16 bytes hold the signature, the version and command, the family and protocol, and the address length.
+	 */
 	at = append(answer, at, &(__be64){ bpf_cpu_to_be64(0x0d0a0d0a000d0a51) }, 8);
 	at = append(answer, at, &(__be64){ bpf_cpu_to_be64(v4 ? 0x5549540a2111000c : 0x5549540a21210024) }, 8);
 	if (v4)
@@ -119,7 +128,7 @@ static __always_inline __u32 append_v2(struct answer *answer, __u32 at, const st
 	return append(answer, append(answer, at, &entry->flow.client_port, 2), &entry->flow.vip_port, 2);
 }
 
-/* Writes a flow's header at an offset, with zeros behind it for the checksum. Returns its length. */
+/* Writes a flow's PROXY header at an offset, and returns its length. Zeros are appended as padding for the checksum. */
 __noinline int proxy_header_write(struct flow_entry *entry, __u32 at)
 {
 	struct answer *answer = answer_find();

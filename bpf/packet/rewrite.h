@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Writes new addresses and ports into a packet, at either end or both. */
+/* Rewrites a packet's source, destination or both. */
 #ifndef WEIR_PACKET_REWRITE_H
 #define WEIR_PACKET_REWRITE_H
 
@@ -21,7 +21,7 @@ static __always_inline void end_rewrite_set(struct end_rewrite *end, int words, 
 	end->port_delta = (__u16)~old_port + port;
 }
 
-/* The address that one end has after the rewrite. */
+/* Copies the source or destination address that a packet will have after the rewrite into *result. */
 static __always_inline void end_address(__be32 *result, const struct end_rewrite *end, const __be32 *old_address)
 {
 	if (end->changes)
@@ -84,7 +84,7 @@ static __always_inline bool rewrite_network(hook_context *context, __u8 family, 
 	return true;
 }
 
-/* Writes the ports into the TCP or UDP header at an offset. Both have them in the same place. */
+/* Writes the ports into the TCP or UDP header at an offset. Both protocols have their ports at the same position. */
 static __always_inline bool rewrite_ports(hook_context *context, __u32 offset, const struct end_rewrite *source,
 					  const struct end_rewrite *destination)
 {
@@ -129,7 +129,7 @@ static __always_inline bool rewrite_packet(hook_context *context, const struct p
 			hook_update_checksum(context, rewrite_address_delta(rewrite));
 		return true;
 	}
-	/* The checksum comes last, because TC's helpers may move the packet. */
+	/* Update the checksum last, because the TC helpers invalidate pointers into the packet. */
 	return rewrite_ports(context, packet->transport, &rewrite->source, &rewrite->destination) &&
 	       hook_fix_checksum(context, packet, rewrite_address_delta(rewrite),
 				 rewrite_port_delta(rewrite) + mode_delta);

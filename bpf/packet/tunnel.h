@@ -21,7 +21,7 @@ static __always_inline __u32 tunnel_entropy(__be32 client, __be16 client_port)
 	return hash_mix(0, (__u64)client << 16 | client_port) >> 44;
 }
 
-/* The outer header takes the inner one's traffic class and "don't fragment". */
+/* Fills in the outer header's fields. The traffic class and the DF bit are copied from the inner header. */
 static __always_inline bool tunnel_inherit(hook_context *context, const struct packet *packet, struct ip_fields *outer)
 {
 	const struct iphdr *inner = packet_at(context, ETH_HLEN, sizeof(*inner));

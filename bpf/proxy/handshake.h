@@ -22,7 +22,7 @@
 #include "output/reverse_path.h"
 #include "proxy/segment.h"
 
-#define HEADERS_A_SECOND 10 /* rate limit per flow; a client retransmits after 200 ms at the earliest */
+#define HEADERS_A_SECOND 10 /* the rate limit for resending a flow's PROXY header; clients retransmit less often */
 
 /*
  * Forwards a packet that precedes the PROXY header, with its sequence or acknowledgment number shifted by the header's
@@ -35,8 +35,8 @@ static __always_inline enum step pass_shifted(struct scratch *scratch)
 }
 
 /*
- * Whether a client's packet acknowledges exactly the SYN-ACK that was forwarded. For a spliced flow, weir_hello has
- * already checked that.
+ * Whether a client's packet acknowledges exactly the SYN-ACK that was forwarded. The number is not checked for a
+ * spliced flow, because the SYN proxy has already verified the client.
  */
 static __always_inline bool completes_handshake(const struct tcphdr *tcp, const struct flow *flow)
 {
@@ -44,7 +44,10 @@ static __always_inline bool completes_handshake(const struct tcphdr *tcp, const 
 	       (is_spliced(flow) || bpf_ntohl(tcp->ack_seq) == flow->acknowledgment);
 }
 
-/* Notes that the header is sent now. Returns the reason if a limit refuses the connection. */
+/*
+ * Records that the PROXY header is about to be sent. Returns REASON_NONE, or the reason if a connection limit or rate
+ * limit refuses the connection.
+ */
 static __always_inline enum reason note_header_sent(struct flow_entry *entry)
 {
 	struct flow *flow = &entry->flow;
@@ -61,8 +64,9 @@ static __always_inline enum reason note_header_sent(struct flow_entry *entry)
 }
 
 /*
- * Sends the PROXY header in place of a packet that acknowledges the SYN-ACK, or holds the packet back. has_data is true
- * if the packet has bytes or a FIN that the client would have to retransmit.
+ * Handles a client's packet that acknowledges the SYN-ACK: either sends the PROXY header in its place, or delays the
+ * packet. has_data is true if the packet has data or a FIN, which the client would have to retransmit if it were
+ * dropped.
  */
 static __always_inline enum step send_header_or_wait(hook_context *context, struct scratch *scratch, bool has_data,
 						     const struct settings *settings)
@@ -77,12 +81,14 @@ static __always_inline enum step send_header_or_wait(hook_context *context, stru
 		reason = note_header_sent(entry);
 		if (reason)
 			return refuse(scratch, reason);
-		should_send =
-			record_write(entry, IN_HANDSHAKE); /* it fails if another CPU has just confirmed the flow */
+		/*
+		 * The write fails if another CPU has just confirmed the flow, and the header is then no longer needed.
+		 */
+		should_send = record_write(entry, IN_HANDSHAKE);
 	}
 	if (!should_send)
 		return has_data ? STEP_HOLD_SEGMENT : refuse(scratch, REASON_HEADER_PENDING);
-	/* The data does not fit behind the header. So a copy of the packet is injected at ingress, and then waits in the queue. */
+	/* If the data does not fit behind the header, inject a copy of the packet at ingress, where it is queued. */
 	if (has_data && !bytes && bpf_clone_redirect(context, context->ifindex, BPF_F_INGRESS))
 		count_reason(REASON_REWRITE_FAILED);
 	return segment_substitute(context, scratch, header_segment_build(context, scratch, bytes));
@@ -147,8 +153,11 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 			return refuse(scratch, REASON_HEADER_PENDING);
 		if (!is_spliced(&entry->flow))
 			return STEP_CONFIRM;
-		entry->flow.answered |=
-			ANSWERED_DELIVERED; /* weir_hello confirms the flow when the buffered bytes are acknowledged */
+		/*
+		 * Do not confirm a spliced flow yet. The SYN proxy does that once the target has acknowledged the
+		 * buffered bytes.
+		 */
+		entry->flow.answered |= ANSWERED_DELIVERED;
 		record_write(entry, IN_HANDSHAKE);
 		return STEP_TRANSLATE;
 	}
@@ -157,7 +166,11 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 	if (flags & TCP_RST) {
 		note_refusal(entry);
 	} else if (flags == (TCP_SYN | TCP_ACK) && !is_spliced(&entry->flow)) {
-		end_earlier_flows(scratch); /* even if the SYN-ACK answers an older SYN of the client */
+		/*
+		 * Any SYN-ACK shows that the target has forgotten earlier connections, even one that answers an older
+		 * SYN.
+		 */
+		end_earlier_flows(scratch);
 		if (acknowledgment + scratch->rewrite.header_shift == first_sequence(&entry->flow))
 			note_syn_ack(context, &scratch->packet, entry);
 	}
@@ -165,8 +178,9 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 }
 
 /*
- * Handles a packet of a flow whose PROXY header is pending. A client's later fragments are dropped, because at the
- * target they could complete a datagram whose first fragment an earlier flow has forwarded.
+ * Handles a packet of a flow whose PROXY header is not yet acknowledged. A client's non-initial fragments are dropped.
+ * The target could otherwise combine them with a first fragment that an earlier flow has forwarded, and so receive data
+ * before the header.
  */
 static __always_inline enum step hook_track_header(hook_context *context, struct scratch *scratch, bool egress)
 {

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Replaces a client's packet with a segment that this host sends in the client's name: the PROXY header, or a guard probe. */
+/*
+ * Replaces a client's packet with a segment that this host sends on the client's behalf. That segment is either the
+ * PROXY header, or a probe that tests whether the target still has the connection (mode/proxy_guard.h).
+ */
 #ifndef WEIR_PROXY_SEGMENT_H
 #define WEIR_PROXY_SEGMENT_H
 
@@ -7,9 +10,12 @@
 #include "output/valid_checksum.h"
 
 #define TCP_HEADER_MAX 60
-#define COMBINED_MAX_BYTES 1280 /* largest IP packet with PROXY header and data; needs no path MTU discovery */
+/* The largest IP packet that combines the PROXY header with client data. This size needs no path MTU discovery. */
+#define COMBINED_MAX_BYTES 1280
 
-/* answer_ip_header() addresses the packet to the sender. This swaps the addresses back, so that it travels as a request. */
+/*
+ * Gives the new IP header the same source and destination as the client's packet. answer_ip_header() has swapped them.
+ */
 static __always_inline void answer_turn_around(struct answer *answer, const struct packet *packet)
 {
 	struct ipv6hdr *ip6 = (void *)answer->packet;
@@ -46,7 +52,10 @@ __noinline int combinable_bytes(hook_context *context, struct scratch *scratch)
 		       0;
 }
 
-/* Appends the last bytes of the client's packet at an offset, with zeros behind them for the checksum. */
+/*
+ * Copies the last "bytes" bytes of the client's packet to offset "at" in the answer buffer. Zeros are appended as
+ * padding for the checksum.
+ */
 __noinline bool append_data(hook_context *context, struct packet *packet, __u32 at, __u32 bytes)
 {
 	struct answer *answer = answer_find();
@@ -90,9 +99,10 @@ __noinline int header_segment_build(hook_context *context, struct scratch *scrat
 }
 
 /*
- * Builds a guard probe (mode/proxy_guard.h): an empty SYN-ACK with the sequence numbers of the client's packet. A target answers it with
- * an ACK if it has the connection, and with an RST if not (RFC 5961 section 4.2). The client's TCP options are not copied, because an
- * invalid one could make the target ignore the probe.
+ * Builds a probe that tests whether the target still has the connection (mode/proxy_guard.h). The probe is an empty
+ * SYN-ACK with the sequence numbers of the client's packet. A target answers with an ACK if it has the connection, and
+ * with an RST if not (RFC 5961 section 4.2). The client's TCP options are not copied, because an invalid option could
+ * make the target ignore the probe.
  */
 __noinline int guard_probe_build(hook_context *context, struct packet *packet)
 {
@@ -119,7 +129,7 @@ __noinline int guard_probe_build(hook_context *context, struct packet *packet)
 	return answer_header_length(packet) + sizeof(*tcp);
 }
 
-/* Replaces the packet with the segment that was built, which then continues through the pipeline. */
+/* Replaces the packet with the segment in the answer buffer. That segment then continues through the pipeline. */
 static __always_inline enum step segment_substitute(hook_context *context, struct scratch *scratch, int length)
 {
 	if (length <= 0 || !answer_store(context, length))

@@ -6,8 +6,8 @@
 #include "packet/packet.h"
 
 /*
- * Whether the listener's access list refuses the client. Each list has a catch-all prefix for each family, so the
- * lookup fails only while the list is being removed.
+ * Whether the listener's access list refuses the client. Every list has a catch-all prefix for each address family, so
+ * the lookup finds nothing only while the list is being removed. The client is refused in that case.
  */
 __noinline bool is_denied(struct packet *packet, struct service *service)
 {

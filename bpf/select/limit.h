@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Rate limits for new connections: a token bucket for each client and each target. A bucket is stored as one number, the time at
- * which it will be full again, so CPUs share it by compare-and-swap (the virtual scheduling of ITU-T I.371, annex A). Time is
- * counted in jiffies times the rate. A connection then costs HZ, the capacity is HZ times the burst, and nothing is divided or
- * rounded.
+ * Rate limits for new connections, with a token bucket for each client and each target. A bucket is stored as a single
+ * number, the time at which it will be full again, so CPUs can update it by compare-and-swap. This is the virtual
+ * scheduling algorithm of ITU-T I.371, annex A. To avoid division and rounding, time is measured in jiffies multiplied
+ * by the rate. In that unit a connection costs HZ, and a bucket's capacity is HZ times the burst.
  *
- * Only a new flow is charged, not one that is already half open or was adopted mid-stream. Anyone can forge a first packet and empty another
- * client's bucket. So with SETTINGS_PROVEN_*, only completed handshakes are charged: a SYN is refused if the bucket is empty, but
- * takes no token. At a listener with SNI routes, a client is always charged for its completed handshake, before its hello is stored.
+ * Only a new flow takes a token. Retransmissions and connections that are adopted mid-stream take none. Anyone can
+ * forge a first packet and so empty another client's bucket. To prevent that, SETTINGS_PROVEN_* charges only completed
+ * handshakes: a SYN is refused if the bucket is empty, but takes no token. A listener with SNI routes always charges a
+ * client when its handshake completes, before the ClientHello is buffered.
  */
 #ifndef WEIR_SELECT_LIMIT_H
 #define WEIR_SELECT_LIMIT_H
@@ -22,9 +23,10 @@ enum limit_action {
 };
 
 /*
- * Takes a token from a bucket, and returns false if it is empty. If *full_at is more than the capacity ahead of the
- * clock, it was written at another rate, and the bucket is reset to full. The clock must be read after *full_at.
- * Otherwise a bucket that another CPU has just emptied could seem too far ahead, and be reset too.
+ * Takes a token from a bucket, and returns false if the bucket is empty. *full_at is the time at which the bucket will
+ * be full. If that time is further ahead than the capacity allows, the rate has been reconfigured, and the bucket is
+ * reset to full. The clock must be read after *full_at. Otherwise a bucket that another CPU has just emptied could
+ * appear to be too far ahead, and would be reset by mistake.
  */
 static __always_inline bool limit_take(__u64 *full_at, __u64 rate, __u64 cost, __u64 capacity, enum limit_action action)
 {
@@ -72,7 +74,7 @@ static __always_inline bool limit_source(const struct flow_entry *entry, const s
 			return true;
 		full_at = bpf_map_lookup_elem(&source_limits, &key);
 	}
-	/* If there is no memory, or the entry was removed at once, the connection is allowed. */
+	/* Allow the connection if no bucket could be stored, or if the LRU map has already evicted it. */
 	return !full_at || limit_take(full_at, rate, cost, capacity, action);
 }
 
@@ -84,7 +86,10 @@ static __always_inline bool limit_target(__u32 target, const struct settings *se
 	return !full_at || limit_take(full_at, settings->target_rate, cost, cost * settings->target_burst, action);
 }
 
-/* A limit that counts only handshakes does not apply to UDP. */
+/*
+ * Whether the client's limit (if "source" is set) or the target's limit applies to this flow. A limit that counts only
+ * completed handshakes does not apply to UDP.
+ */
 static __always_inline bool limit_applies(bool source, const struct flow_entry *entry, const struct settings *settings)
 {
 	return entry->flow.protocol == IPPROTO_TCP ||
@@ -107,9 +112,9 @@ static __always_inline bool limit_allows_new(bool source, const struct flow_entr
 }
 
 /*
- * Returns the reason of the limit that refuses a new flow, or REASON_NONE. A client that is over its limit takes no
- * token from the target's bucket. source_has_paid means that the client was already charged for its handshake with the
- * SYN proxy.
+ * Applies the rate limits to a new flow. Returns REASON_NONE, or the reason why the flow is refused. A client that is
+ * over its own limit takes no token from the target's bucket. source_has_paid means that the SYN proxy has already
+ * charged the client for this connection.
  */
 __noinline enum reason limit_check_new(struct flow_entry *entry, bool source_has_paid)
 {
@@ -125,9 +130,8 @@ __noinline enum reason limit_check_new(struct flow_entry *entry, bool source_has
 }
 
 /*
- * Returns the reason of the limit that refuses to complete a handshake, or REASON_NONE. After a refusal the client's
- * ACK is dropped. The handshake can still complete when the client or the target retransmits, if a token is available
- * by then.
+ * Applies the limits to a handshake that is about to complete. Returns REASON_NONE, or the reason why the client's ACK
+ * must be dropped. The handshake can still complete after a retransmission, if a token is available by then.
  */
 __noinline enum reason limit_check_handshake(struct flow_entry *entry, bool source_has_paid)
 {
@@ -146,7 +150,7 @@ __noinline enum reason limit_check_handshake(struct flow_entry *entry, bool sour
 	return REASON_NONE;
 }
 
-/* Whether the limits of the entry's new target refuse a flow that is being reassigned to it. */
+/* Whether a flow cannot move to the target in the entry, because of that target's connection limit or rate limit. */
 __noinline bool limit_refuses_reselect(struct flow_entry *entry)
 {
 	const struct settings *settings = settings_find();

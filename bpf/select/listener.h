@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Filters out packets that cannot be ours, and finds the listener of a request. */
+/* Filters out packets that cannot be ours, and finds the listener for a client's packet. */
 #ifndef WEIR_SELECT_LISTENER_H
 #define WEIR_SELECT_LISTENER_H
 
@@ -31,8 +31,8 @@ static __always_inline bool from_target_port(const struct flow_key *key)
 }
 
 /*
- * Whether this address is certainly not a VIP, according to a filter that the node writes. The filter saves two lookups
- * for packets that go to other hosts, but to the same port as a listener's.
+ * Whether this address is certainly not a VIP, according to a bit filter that user space writes. The filter saves two
+ * map lookups for packets that use a listener's port but are addressed to another host.
  */
 static __always_inline bool cannot_be_vip(const struct settings *settings, const __be32 *address)
 {
@@ -43,14 +43,15 @@ static __always_inline bool cannot_be_vip(const struct settings *settings, const
 	return settings->no_vips[sum >> 5 & 3] >> (sum & 31) & 1;
 }
 
-/* Whether a packet may be a client's request, for a listener or for an existing flow. */
+/* Whether a packet may be addressed to a listener. This quick test can give false positives. */
 static __always_inline bool may_be_request(const struct settings *settings, const struct flow_key *key)
 {
 	return !cannot_be_vip(settings, key->destination) && to_listener_port(key);
 }
 
 /*
- * Whether a packet may be addressed to a source address of full NAT. The node adds those addresses to the VIP filter.
+ * Whether a packet may be addressed to a full-NAT source address. The filter of cannot_be_vip() covers these addresses
+ * too.
  */
 static __always_inline bool may_be_for_source(const struct settings *settings, const struct flow_key *key)
 {
@@ -72,7 +73,10 @@ static __always_inline bool has_retiring_links(void)
 	return settings && settings->flags & SETTINGS_RETIRING;
 }
 
-/* The nth of a listener's :source-addresses in a family, modulo their number; SOURCE_NONE if it has none. */
+/*
+ * Returns the index of a listener's nth source address in this family, wrapping around after the last. Returns
+ * SOURCE_NONE if the listener has no :source-addresses in the family.
+ */
 static __always_inline __u8 nth_source(const struct service *service, __u8 family, __u32 n)
 {
 	const bool v6 = family == FAMILY_V6;
@@ -82,7 +86,7 @@ static __always_inline __u8 nth_source(const struct service *service, __u8 famil
 		       SOURCE_NONE;
 }
 
-/* The listener that has this address as its VIP. */
+/* Returns the listener for this VIP, port and protocol, or NULL. */
 static __always_inline const struct service *listener_at(const __be32 *address, __be16 port, __u8 protocol, __u8 family)
 {
 	struct range_key key = {
@@ -96,16 +100,17 @@ static __always_inline const struct service *listener_at(const __be32 *address, 
 	return service ?: bpf_map_lookup_elem(&ranges, &key);
 }
 
-/* A global function, so that the lookup key is not on the callers' stack. */
+/* This function is not inlined, so that its lookup key does not use the caller's stack space. */
 __noinline bool is_for_own_address(struct packet *packet)
 {
 	return packet && is_own_address(packet->family, packet->key.destination);
 }
 
 /*
- * Looks for a listener by VIP, and then by interface. The lookup by interface is skipped for a packet with a VLAN tag,
- * because it belongs to a VLAN device and not to the interface where it arrived. A listener for a single port wins over
- * one for a range. A VIP is served on every attached interface, except those in retiring_links.
+ * Finds a packet's listener, first by VIP and then by interface. The lookup by interface is skipped for a packet with a
+ * VLAN tag, because that packet belongs to a VLAN device and not to the interface where it arrived. A listener for a
+ * single port takes precedence over a listener for a range. A VIP is served on every attached interface, except those
+ * in the map retiring_links.
  */
 static __always_inline struct service *listener_find(const struct packet *packet)
 {

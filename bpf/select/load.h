@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Counts the current connections of each target, for least connections and :max-connections.
+ * Counts the current connections of each target, for the least-connections algorithm and for :max-connections.
  *
- * A burst of SYNs arrives before any of its handshakes is complete, so incomplete handshakes count too, as pending. A SYN may be forged, so it counts
- * for two seconds at most, and only to prefer one target to another. Only confirmed connections can make a target full.
+ * Incomplete handshakes are counted too, as "pending". Otherwise all SYNs of a burst would go to the same target. A SYN
+ * may be forged, so it counts for at most two seconds, and only influences which target is preferred. Only confirmed
+ * connections can make a target full.
  */
 #ifndef WEIR_SELECT_LOAD_H
 #define WEIR_SELECT_LOAD_H

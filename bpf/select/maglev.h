@@ -71,7 +71,10 @@ static __always_inline __u32 slot_hash(const struct packet *packet, const struct
 						  flow_hash(settings->seed, packet->family, &packet->key, client_only);
 }
 
-/* The slot that all clients of a prefix get. */
+/*
+ * Returns the Maglev slot for a client prefix. It hashes the prefix in place of the client's address, so that all
+ * clients in the prefix get the same target.
+ */
 static __always_inline __u32 prefix_slot(struct packet *packet, const __be32 *prefix, __u32 size,
 					 const struct settings *settings)
 {
@@ -97,7 +100,10 @@ static __always_inline struct route *route_find(__u32 proxy, const struct packet
 	return bpf_map_lookup_elem(&routes, &key);
 }
 
-/* A group's Maglev table, as a slice of the map "slots". The node replaces it with one 8-byte store, so it is read with one load. */
+/*
+ * Returns the offset and size of a group's Maglev table in the map "slots". Both are read with a single 8-byte load,
+ * because user space may replace them concurrently with a single store.
+ */
 static __always_inline struct group group_slice(__u32 group, __u8 family)
 {
 	__u32 index = group * 2 + (family == FAMILY_V6);
@@ -118,7 +124,10 @@ static __always_inline int slot_target(__u32 slot)
 	return word ? (__u16)(*word >> 16 * (slot % SLOTS_IN_WORD)) : -1;
 }
 
-/* Fills *choice, or returns the reason why there is no target. */
+/*
+ * Finds the packet's target group and Maglev slot, and stores them in *choice. Returns REASON_NONE, or the reason why
+ * there is no target.
+ */
 static __always_inline enum reason select_slot(const struct packet *packet, const struct service *service,
 					       const struct settings *settings, struct choice *choice)
 {
@@ -144,7 +153,10 @@ static __always_inline enum reason select_slot(const struct packet *packet, cons
 	return REASON_NONE;
 }
 
-/* The target in slot n of a table, wrapping around; -1 if there is none. It is a global function, so loops can call it cheaply. */
+/*
+ * Returns the target in slot n of a Maglev table, wrapping around, or -1 if the table is empty. This function is
+ * global, so that the verifier checks it only once when it is called in a loop.
+ */
 __noinline int nth_slot_target(__u32 offset, __u32 size, __u32 n)
 {
 	return size ? slot_target(offset + n % size) : -1;

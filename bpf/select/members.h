@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Checks whether the target of an existing flow may still serve its client. A target takes new connections if it has a slot in the
- * Maglev table of the client's group. Searching that table would be slow, so the node writes a list of each table's targets to the
- * map "members", at a sixteenth of the table's offset.
+ * Checks whether the target of an existing flow may still serve its client. A target takes new connections if it has a
+ * slot in the Maglev table of the client's group. Searching that table would be slow, so user space also writes a list
+ * of each table's targets ("members") to the map "members". The list's offset is the table's offset divided by 16.
  *
- * A list has two counts, then the active targets, then the draining ones, each sorted by index. A draining target keeps
- * its persistent clients, and its UDP flows until the drain ends. If they fit, the list ends with the active targets' weights.
+ * A list begins with the numbers of active and draining targets. The active targets follow, and then the draining
+ * targets, both sorted by index. If there is space, the list ends with the active targets' weights. A draining target
+ * keeps its persistent clients, and keeps its UDP flows until the drain ends.
  */
 #ifndef WEIR_SELECT_MEMBERS_H
 #define WEIR_SELECT_MEMBERS_H
@@ -13,14 +14,15 @@
 #include "select/maglev.h"
 
 #define MEMBERS_SHARE 16
-#define MEMBERS_MIN_SLOTS (4 * MEMBERS_SHARE) /* smaller tables have no list; a single target has one slot */
-#define MEMBERS_UNLISTED 0xffff /* replaces the first count if the table is too small for its list to fit */
+/* Maglev tables with fewer slots have no member list. For example, a single target's table has only one slot. */
+#define MEMBERS_MIN_SLOTS (4 * MEMBERS_SHARE)
+#define MEMBERS_UNLISTED 0xffff /* stored instead of the number of active targets if the member list does not fit */
 #define MEMBERS_STEPS 15 /* enough steps for a binary search among 16,384 targets */
-#define MEMBERS_SEARCHED 1024 /* the most targets in a group, unless its host names have many addresses */
-#define SLOTS_IN_PART 96 /* slots searched per call; few, because the verifier follows each loop iteration */
-#define PARTS_SEARCHED 86 /* enough for 8,209 slots, the largest table whose list may not fit */
+#define MEMBERS_SEARCHED 1024 /* the most targets searched; only host names with many addresses can exceed this */
+#define SLOTS_IN_PART 96 /* Maglev slots searched per call; kept low because the verifier follows each iteration */
+#define PARTS_SEARCHED 86 /* enough calls to search 8,209 slots; any larger Maglev table has a member list */
 
-/* An element of the map "members"; -1 if there is none. */
+/* Returns the 16-bit value at this position in the map "members", or -1 if the position is out of range. */
 static __always_inline int member_word(__u32 position)
 {
 	__u32 index = position / SLOTS_IN_WORD;
@@ -78,7 +80,7 @@ __noinline bool has_slot_in_part(__u32 offset, __u32 size, __u32 target)
 	return false;
 }
 
-/* Searches the Maglev table itself, for tables without a list. */
+/* Whether a target has a slot in a Maglev table. This linear search is used for tables without a member list. */
 static __always_inline bool has_slot(__u32 offset, __u32 size, __u32 target)
 {
 	for (__u32 part = 0; part < PARTS_SEARCHED; part++) {
@@ -106,13 +108,13 @@ __noinline bool is_member(__u32 offset, __u32 size, __u32 target, bool or_draini
 	return list.active ? list_has(list, target, or_draining) : has_slot(offset, size, target);
 }
 
-/* is_member() for callers that have little stack left. Returns false for a table without a list. */
+/* A variant of is_member() that uses less stack. It returns false for a Maglev table without a member list. */
 __noinline bool is_in_list(struct choice *choice, __u32 target, bool or_draining)
 {
 	return choice && list_has(member_list_of(choice->slice), target, or_draining);
 }
 
-/* Returns the nth active member of a table, wrapping around, or -1 if the table has no list. */
+/* Returns the nth active target of a Maglev table, wrapping around, or -1 if the table has no member list. */
 __noinline int nth_member(__u32 offset, __u32 size, __u32 n)
 {
 	struct member_list list = member_list_of((struct group){ offset, size });
@@ -134,13 +136,14 @@ static __always_inline int listed_member(struct group slice, __u32 n)
 }
 
 enum serving {
-	SERVES_NEW,   /* a new connection */
-	SERVES_DATAGRAMS, /* an existing UDP flow of this target */
-	SERVES_IF_SELECTED,   /* a new connection, and only if the Maglev table selects this target for it */
+	SERVES_NEW,   /* the target must accept new connections */
+	SERVES_DATAGRAMS, /* the target must be allowed to keep its UDP flows, so it may be draining */
+	SERVES_IF_SELECTED,   /* the target must be the one that the Maglev table selects for this packet */
 };
 
 /*
- * Whether the target of an existing flow may serve this packet. A UDP flow keeps its target if no other is available.
+ * Whether the target of an existing flow may serve this packet, by the criterion in "how". If the listener is gone or
+ * has no targets, a UDP flow may keep its target.
  */
 __noinline bool may_serve(struct packet *packet, __u32 target, enum serving how)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Stored persistence: a table that binds each client to a server. An entry holds a host address instead of a target
- * index, so that proxies for several ports can share it and it is valid on all nodes. flow/persistence.h writes the
- * table.
+ * Session persistence by means of a table that binds each client to a server. An entry holds the server's address
+ * instead of a target index, so that the entry is valid on all nodes and for the proxies of several ports.
+ * flow/persistence.h writes the table.
  */
 #ifndef WEIR_SELECT_PERSISTENCE_H
 #define WEIR_SELECT_PERSISTENCE_H
@@ -12,8 +12,8 @@
 #include "select/persistence_key.h"
 
 /*
- * Returns the target index of a Maglev table's nth member, active or draining, if that target has the stored server's
- * address. Returns 0 if it has another address, and -1 after the last member.
+ * Checks whether the nth target of the group, active or draining, has the address in the persistence entry "stored".
+ * Returns the target's index if it does, 0 if it does not, and -1 if n is past the last target.
  */
 __noinline int member_on_server(struct choice *choice, struct persistence *stored, __u32 n)
 {
@@ -27,7 +27,7 @@ __noinline int member_on_server(struct choice *choice, struct persistence *store
 	return !target ? -1 : same_address(target->address, stored->address) ? index : 0;
 }
 
-/* The target of the client's latest connection; -1 if it is gone. */
+/* Returns the index of the target that the client's latest connection used, or -1 if that target no longer exists. */
 __noinline int latest_target(struct persistence *stored)
 {
 	struct target_key key = {};
@@ -43,8 +43,8 @@ __noinline int latest_target(struct persistence *stored)
 }
 
 /*
- * Returns the group's target on the stored server, or -1 if that target has failed or was removed. A draining target
- * keeps its clients.
+ * Returns the group's target that has the address in the persistence entry "stored". Returns -1 if that target has
+ * failed or was removed. A draining target still counts, so it keeps its clients.
  */
 static __always_inline int stored_target(struct choice *choice, struct persistence *stored)
 {
@@ -63,9 +63,9 @@ static __always_inline int stored_target(struct choice *choice, struct persisten
 }
 
 /*
- * Returns a client's entry in the cache of first choices. Round robin and least connections would scatter a new
- * client's simultaneous connections, so the target of its first one is cached for a second or two. At worst, a flood
- * evicts entries from this cache.
+ * Returns the cache entry that remembers the target of a new client's first connection, for one to two seconds. Without
+ * this cache, round robin or least connections would send the client's simultaneous connections to different targets,
+ * because no persistence entry exists until a handshake completes. A flood can do no more harm than to evict entries.
  */
 static __always_inline struct first_choice *first_choice_of(__u32 client)
 {
@@ -75,8 +75,8 @@ static __always_inline struct first_choice *first_choice_of(__u32 client)
 }
 
 /*
- * Returns the target that a client is bound to. If there is none, returns -1 and prepares the choice for the client's
- * first connection.
+ * Returns the target that session persistence binds the client to. If there is none, returns -1 and updates *choice for
+ * the selection of the client's first target.
  */
 __noinline int persistent_target(struct packet *packet, struct service *service, struct choice *choice)
 {

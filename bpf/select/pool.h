@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Selects a target where the hash alone does not decide. In this order:
+ * Selects the target of a new flow when more than the hash is involved. The following are applied in order:
  *
  * 1. :allow and :deny.
  * 2. Stored persistence.
- * 3. The algorithm. For round robin the node fills the table with the targets in rotation, and a counter selects the slot.
- * 4. :max-connections. If pending handshakes would fill the target, the least loaded one with spare capacity is used.
+ * 3. The algorithm. For round robin, the Maglev table holds the targets in rotation, and a counter selects the slot.
+ * 4. :max-connections. If pending handshakes would fill the target, the least loaded target with spare capacity is used.
  *
  * pool_select() has no side effects, because the packet may be a retransmission, or be processed again at TC.
  */
@@ -25,8 +25,8 @@ static __always_inline bool is_pooled(const struct service *service, const struc
 }
 
 /*
- * Returns a group's round robin counter. Its index includes the proxy's ID, because identical groups of different
- * proxies share one group number.
+ * Returns a group's round robin counter. The counter's index includes the proxy's ID, because different proxies with
+ * identical groups share one group number but need separate counters.
  */
 static __always_inline __u64 *round_robin_counter(const struct packet *packet, const struct service *service,
 						  const struct choice *choice)
@@ -40,16 +40,16 @@ static __always_inline __u64 *round_robin_counter(const struct packet *packet, c
 struct search {
 	struct member_list list;
 	__u32 now;
-	__u32 load; /* load, weight and target describe the best target so far; weight 0: none yet */
+	__u32 load; /* load, weight and target describe the best target so far; weight is 0 until there is one */
 	__u16 weight;
 	__u16 target;
-	__u16 preferred; /* this target wins ties, so that equally loaded targets are chosen by weight */
+	__u16 preferred; /* the target from the Maglev slot; it wins ties, so that ties are resolved by weight */
 	bool has_room; /* the best target is below its limit, even with its pending handshakes */
 };
 
 /*
- * Compares the nth active member with the best so far, and returns whether the best has spare capacity. The loads per
- * weight are compared by cross-multiplying, because division is slow.
+ * Compares the nth active target with the best target so far, and keeps the better one in *search. Returns whether the
+ * best target has spare capacity. Load per weight is compared by cross-multiplying, because division is slow.
  */
 __noinline bool compare_member(struct search *search, __u32 n)
 {
@@ -108,7 +108,10 @@ __noinline int pool_select(struct packet *packet, struct service *service, struc
 
 	if (!packet || !service || !choice || !settings)
 		return -REASON_NO_TARGET;
-	if (!is_syn(packet) && !is_udp(packet)) /* an existing connection, whose target can only be guessed */
+	/*
+	 * A connection that is adopted mid-stream already has a target, and persistence or the hash is the best guess.
+	 */
+	if (!is_syn(packet) && !is_udp(packet))
 		return index >= 0 ? index : (__u16)slot_target(choice->slice.offset + choice->slot);
 	if (index >= 0)
 		return is_target_full(index, settings) ? -REASON_TARGET_FULL : index;
@@ -130,8 +133,8 @@ __noinline int pool_select(struct packet *packet, struct service *service, struc
 }
 
 /*
- * Applies the side effects of pool_select() once the flow is opened: updates the round robin counter, the cache of
- * first choices, and the target's pending handshakes.
+ * Records a selection by pool_select() once the flow is opened. It updates the round robin counter, the cache of new
+ * clients' targets, and the target's count of pending handshakes.
  */
 __noinline int pool_commit(struct packet *packet, struct service *service, struct choice *choice, __u32 target)
 {

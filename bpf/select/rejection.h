@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Decides which refused clients get an RST or an ICMP error. output/reject.h sends it. */
+/* Decides which refused clients get an RST or an ICMP error. output/reject.h sends these answers. */
 #ifndef WEIR_SELECT_REJECTION_H
 #define WEIR_SELECT_REJECTION_H
 
@@ -12,9 +12,9 @@ static __always_inline bool is_always_answered(enum reason reason)
 }
 
 /*
- * Whether a packet that is dropped for this reason gets an RST or an ICMP error. It gets neither if its connection's
- * target is unknown but the group has other targets. The connection may still be valid then, because this node may know
- * fewer targets than the peer that owned it.
+ * Whether a packet that is dropped for this reason is answered with an RST or an ICMP error. There is no answer if only
+ * the flow's own target is unknown, while the group has other targets. That connection may still be valid, because this
+ * node may not yet know all targets of the peer that owned the flow.
  */
 __noinline bool is_rejected(struct packet *packet, enum reason reason)
 {
@@ -24,7 +24,10 @@ __noinline bool is_rejected(struct packet *packet, enum reason reason)
 
 	if (is_always_answered(reason))
 		return true;
-	/* A program that connects to localhost may try ::1 first, and tries 127.0.0.1 only when that has failed. */
+	/*
+	 * Always answer local clients. A connection to "localhost" may try ::1 first, and falls back to 127.0.0.1 only
+	 * after an error.
+	 */
 	if (packet &&
 	    (reason == REASON_NO_TARGET_OF_FAMILY || reason == REASON_DENIED || reason == REASON_OWN_CLIENT) &&
 	    address_is_loopback(packet->family, packet->key.source))

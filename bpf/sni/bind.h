@@ -1,26 +1,33 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Delayed binding: this host completes the client's handshake, reads the server name, and only then connects to a target.
+ * Routing by TLS server name (SNI) with delayed binding. This host completes the client's handshake, reads the server
+ * name, and only then connects to a target.
  *
- *   stage       event                                   what this host sends                 next stage
- *   (none)      the client's SYN                        a SYN-ACK with a cookie              (none)
- *   (none)      a segment with a valid cookie           as in READING
- *   (none)      a segment of an evicted hello           an RST, see eviction_note()          (none)
- *   READING     bytes, but not yet the name             an ACK                               READING
- *   READING     the name, no name, or the timeout       the client's SYN, to the target      CONNECTING
- *   READING     no readable hello, with :reject         an RST                               DONE
- *   CONNECTING  the target's SYN-ACK                    the buffered bytes, to the target    DONE; REPLAYING if some were acknowledged
- *   REPLAYING   the target acknowledges those bytes     that ACK, to the client              DONE
- *   these two   the retransmission timeout              the SYN or the bytes; at last an RST the same; DONE
- *   any         an RST of either end                    that RST, to the other end           DONE
+ *   stage       event                                  what this host sends               next stage
+ *   (none)      the client's SYN                       a SYN-ACK with a cookie            (none)
+ *   (none)      a segment with a valid cookie          the same as in READING
+ *   (none)      a segment of an evicted connection     an RST, see eviction_note()        (none)
+ *   READING     data, but not yet the server name      an ACK                             READING
+ *   READING     the name, no name, or the timeout      the client's SYN, to the target    CONNECTING
+ *   READING     an unreadable hello, with :reject      an RST                             DONE
+ *   CONNECTING  the retransmission timeout             the SYN again                      CONNECTING
+ *   CONNECTING  the target's SYN-ACK                   the buffered bytes, to the target  REPLAYING or DONE
+ *   REPLAYING   the retransmission timeout             the buffered bytes again           REPLAYING
+ *   REPLAYING   the target acknowledges those bytes    that ACK, to the client            DONE
+ *   any         an RST from either end                 that RST, to the other end         DONE
  *
- * The segment that completes the name is never acknowledged here, so the client retransmits it if it is lost. Earlier segments must be
- * acknowledged, because a client may wait for that (Nagle's algorithm, an initial window of ten segments, a lost second segment).
+ * REPLAYING is needed only if this host has acknowledged some of the client's bytes or must send a PROXY header. If the
+ * target does not answer within the handshake timeout, the client gets an RST and the stage becomes DONE.
  *
- * The SYN goes through balance() like a client's own, so weights, limits and circuit breakers apply. At DONE the flow is confirmed and
- * spliced, see mode/splice.h, and its packets no longer come here.
+ * The segment that completes the name is never acknowledged here, so the client retransmits it if it is lost. Earlier
+ * segments must be acknowledged, because the client may wait for an ACK before it sends more. That happens with Nagle's
+ * algorithm, after an initial window of ten segments, or if the second segment is lost.
  *
- * bind() in weir_hello.bpf.c calls the steps. The steps for clients' packets are in bind_client.h, the others in bind_target.h.
+ * The SYN to the target goes through balance() like any client's SYN, so weights, limits and circuit breakers apply. At
+ * DONE the flow is confirmed, and its packets no longer come to this code; see mode/splice.h.
+ *
+ * bind() in weir_hello.bpf.c calls the steps. The steps for clients' packets are in bind_client.h, and those for
+ * targets' packets are in bind_target.h.
  */
 #ifndef WEIR_SNI_BIND_H
 #define WEIR_SNI_BIND_H
@@ -28,11 +35,11 @@
 #include "flow/confirm.h"
 #include "sni/hello_table.h"
 
-/* The result of each step of bind(), which selects the next step. */
+/* Each step of bind() returns an enum bind_step, which names the step to run next. */
 enum bind_step {
 	BIND_ANSWER_SYN,
 
-	/* These steps hold the lock of the hello's set, and follow in this order. */
+	/* The following steps run in this order, while the connection's set in the hello table is locked. */
 	BIND_MATCH_CLIENT,
 	BIND_OPEN_HELLO,
 	BIND_RECEIVE,
@@ -42,16 +49,16 @@ enum bind_step {
 	BIND_REPLAY,
 	BIND_REPORT_MSS,
 
-	/* These steps produce the verdict. */
-	BIND_ANSWER, /* binding->out goes back to the sender, and binding->reason is counted */
-	BIND_DROP, /* binding->reason is counted */
+	/* The following values end bind() and determine the packet's verdict. */
+	BIND_ANSWER, /* send the segment binding->out back to the sender, and count binding->reason */
+	BIND_DROP, /* drop the packet, and count binding->reason */
 	BIND_REDIRECTED,
-	BIND_BALANCE, /* the packet goes through balance() */
+	BIND_BALANCE, /* run the packet through the normal pipeline, balance() */
 };
 
-#define READING_SECONDS 10 /* minimum time allowed from the handshake to the server name */
-#define REMAINDER_SECONDS 7 /* extra time to finish a hello that begins just before the timeout */
-#define REPLAYS_A_SECOND 5 /* initial retransmission rate; 200 ms is also Linux's minimum RTO */
+#define READING_SECONDS 10 /* a client always gets at least this long after the handshake to send the server name */
+#define REMAINDER_SECONDS 7 /* extra time to finish a ClientHello that begins just before the timeout */
+#define REPLAYS_A_SECOND 5 /* sets the first retransmission timeout to 200 ms, which is also Linux's minimum */
 
 static __always_inline enum bind_step bind_drop(struct hello_scratch *binding, enum reason reason)
 {
@@ -78,14 +85,15 @@ static __always_inline enum bind_step bind_reset(struct hello_scratch *binding, 
 	return bind_answer(binding, reason);
 }
 
-/* The hello of the packet's connection, once a step has found or opened it. */
+/* Returns the struct hello of the packet's connection. An earlier step must have found or allocated it. */
 static __always_inline struct hello *current_hello(const struct hello_scratch *binding)
 {
 	return binding ? hello_at(binding->hash, binding->way) : NULL;
 }
 
 /*
- * The time, in jiffies after the handshake, by which a client that has begun its hello must have sent the server name.
+ * Returns the deadline for the server name, in jiffies after the handshake. It applies once the client has begun to
+ * send its ClientHello.
  */
 static __always_inline __u32 reading_timeout(const struct hello *hello, const struct settings *settings)
 {
@@ -107,7 +115,7 @@ static __always_inline void hello_enter(struct hello *hello, enum stage stage)
 	hello->tries = 0;
 }
 
-/* Sets the retransmission timer. It doubles with each try, and never runs beyond the timeout of handshakes. */
+/* Sets the retransmission timer. The interval doubles with each try, but is cut short at the handshake timeout. */
 static __always_inline void hello_back_off(struct hello *hello, __u32 initial, const struct settings *settings)
 {
 	__u32 now = jiffies(), left = elapsed(now, hello->since + settings->syn_timeout);
@@ -116,8 +124,8 @@ static __always_inline void hello_back_off(struct hello *hello, __u32 initial, c
 }
 
 /*
- * Ends the confirmed flow that has the entry's addresses and ports. This is safe because the valid cookie shows that
- * the client has opened a new connection.
+ * Ends the confirmed flow that has the entry's addresses and ports. This is safe because the client's valid SYN cookie
+ * proves that it has opened a new connection.
  */
 static __always_inline void end_previous_flow(struct hello *hello, struct flow_entry *entry)
 {

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The steps of delayed binding for clients' packets, see bind.h. scratch->entry has the addresses and ports of the packet. */
+/*
+ * The steps of SNI routing (delayed binding) for clients' packets; see bind.h. scratch->entry holds the packet's
+ * addresses and ports.
+ */
 #ifndef WEIR_SNI_BIND_CLIENT_H
 #define WEIR_SNI_BIND_CLIENT_H
 
@@ -18,7 +21,10 @@ __noinline bool is_source_limited(struct scratch *scratch, enum limit_action act
 	       !limit_source(&scratch->entry, settings, action);
 }
 
-/* Whether the SYN that is being answered is a late copy of one that has a hello already. It only reads, so it takes no lock. */
+/*
+ * Whether the SYN is a late duplicate, because its connection is already in the hello table. This function only reads
+ * the table, so it takes no lock.
+ */
 __noinline bool is_duplicate_syn(struct hello_scratch *binding)
 {
 	const struct hello *hello;
@@ -32,9 +38,9 @@ __noinline bool is_duplicate_syn(struct hello_scratch *binding)
 }
 
 /*
- * Sets FLOW_REOPENING on an existing flow with the SYN's addresses and ports. The flow is not ended, because the SYN
- * may be forged. The flag sends the flow's packets to this program until one of them has a valid cookie or shows that
- * the old connection continues.
+ * Sets FLOW_REOPENING on an existing flow that has the SYN's addresses and ports. The flow is not ended, because the
+ * SYN may be forged. While the flag is set, the flow's packets come to this program, which waits for either a valid SYN
+ * cookie or evidence that the old connection continues.
  */
 static __always_inline void flag_reopening(struct flow_entry *entry, struct hello_scratch *binding)
 {
@@ -51,7 +57,10 @@ static __always_inline void flag_reopening(struct flow_entry *entry, struct hell
 	}
 }
 
-/* Answers a SYN with a cookie. Timestamps, ECN and Fast Open are never offered, because the target might decline them. */
+/*
+ * Answers a SYN with a SYN cookie. Timestamps, ECN and Fast Open are never offered, because the target, which is not
+ * known yet, might not support them.
+ */
 __noinline enum bind_step answer_syn(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {
 	const struct settings *settings = settings_find();
@@ -101,14 +110,17 @@ static __always_inline enum bind_step acknowledge(struct hello *hello, struct he
 	return bind_answer(binding, REASON_HELLO_TAKEN);
 }
 
-/* Whether a segment belongs to this hello's connection, and not to an earlier or later one with the same addresses and ports. */
+/*
+ * Whether a segment belongs to the connection in "hello", and not to an earlier or later connection with the same
+ * addresses and ports.
+ */
 static __always_inline bool belongs_to(const struct hello *hello, const struct segment *segment)
 {
 	return segment->sequence - hello->first <= HELLO_ROOM + 1 && !(segment->flags & TCP_SYN) &&
 	       (segment->flags & TCP_RST || (segment->flags & TCP_ACK && segment->acknowledgment == hello->cookie + 1));
 }
 
-/* Whether a segment is a keepalive of a client whose hello is still being read (RFC 9293 section 3.8.4). */
+/* Whether a segment is a TCP keepalive (RFC 9293 section 3.8.4) from a client that has not sent its server name yet. */
 static __always_inline bool is_keepalive(const struct hello *hello, const struct segment *segment)
 {
 	return hello->stage == STAGE_READING && is_plain_ack(segment) && segment->length <= 1 &&
@@ -117,19 +129,20 @@ static __always_inline bool is_keepalive(const struct hello *hello, const struct
 }
 
 /*
- * Whether to drop a segment that has the hello's addresses and ports but belongs to another connection. Once the target
- * has answered, only an RST is dropped, because it would end the new flow.
+ * Whether to drop a segment that has the addresses and ports of the connection in "hello", but not its sequence
+ * numbers. Once the target has answered the SYN, only such an RST is dropped, because it would end the new flow.
  */
 static __always_inline bool blocks_foreign(const struct hello *hello, const struct segment *segment)
 {
 	return hello->stage == STAGE_REPLAYING ? segment->flags & TCP_RST : hello->stage != STAGE_DONE;
 }
 
-/* The result of the cookie check for a segment that belongs to no hello. */
+/* The result of checking the SYN cookie of a segment whose connection is not in the hello table. */
 enum cookie_match {
 	COOKIE_NONE,
 	COOKIE_FIRST_SEGMENT, /* the first segment of a new connection */
-	COOKIE_LATER_SEGMENT, /* may have overtaken the first segment; too easy to forge to be buffered */
+	/* Probably a later segment that has overtaken the first. It is not buffered, because it is easy to forge. */
+	COOKIE_LATER_SEGMENT,
 };
 
 /*
@@ -154,7 +167,11 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 	id = flow_find(&scratch->entry, DIRECTION_FORWARD,
 		       offset ? CONFIRMED | HALF_OPEN | SHADOWED : CONFIRMED | GUESTS);
 	flow = id < 0 ? NULL : flow_at(id);
-	if (!offset) /* without a new SYN (FLOW_REOPENING), the cookie belongs to the existing spliced flow */
+	/*
+	 * The cookie is valid. It opens a new connection, unless it belongs to an existing spliced flow that has seen
+	 * no new SYN.
+	 */
+	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
 	/*
 	 * A segment without a valid cookie shows that the old connection continues, so clear FLOW_REOPENING. Keep the flag if
@@ -167,7 +184,7 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 	return offset <= HELLO_ROOM ? COOKIE_LATER_SEGMENT : COOKIE_NONE;
 }
 
-/* Finds the hello or flow for a client's segment other than a SYN, and returns the next step. */
+/* Finds the pending connection (struct hello) or the flow for a client's non-SYN segment, and returns the next step. */
 __noinline enum bind_step match_client(struct scratch *scratch, struct hello_scratch *binding)
 {
 	struct hello *hello = current_hello(binding);
@@ -186,7 +203,8 @@ __noinline enum bind_step match_client(struct scratch *scratch, struct hello_scr
 		return is_source_limited(scratch, LIMIT_TAKE) ? bind_drop(binding, REASON_SOURCE_LIMITED) :
 								BIND_OPEN_HELLO;
 	if (!hello && was_evicted(binding->hash, &binding->in)) {
-		record_remove(&scratch->entry, HALF_OPEN); /* or its timeout would count against the target */
+		/* Remove any half-open flow now, or its timeout would be counted as a failure of the target. */
+		record_remove(&scratch->entry, HALF_OPEN);
 		return bind_reset(binding, REASON_CONNECTION_UNKNOWN);
 	}
 	if (match == COOKIE_LATER_SEGMENT || (hello && blocks_foreign(hello, &binding->in)))
@@ -195,8 +213,8 @@ __noinline enum bind_step match_client(struct scratch *scratch, struct hello_scr
 }
 
 /*
- * Like end_previous_flow(), for unconfirmed records. A shadow must be removed, or the target's next packet would
- * promote it.
+ * Removes the unconfirmed and replicated flows that have the new connection's addresses and ports. A replicated flow
+ * must go, or the target's next packet would make this node take it over.
  */
 static __always_inline void remove_previous_records(struct hello *hello, struct flow_entry *entry)
 {
@@ -208,7 +226,7 @@ static __always_inline void remove_previous_records(struct hello *hello, struct 
 	record_remove(entry, HALF_OPEN);
 }
 
-/* Allocates a hello for a connection whose cookie is valid. */
+/* Adds a connection whose SYN cookie is valid to the hello table. */
 __noinline enum bind_step open_hello(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {
 	const struct settings *settings = settings_find();
@@ -233,14 +251,18 @@ __noinline enum bind_step open_hello(hook_context *context, struct scratch *scra
 	end_previous_flow(hello, &scratch->entry);
 	remove_previous_records(hello, &scratch->entry);
 	/*
-	 * Start the timer packet only from a packet without IP options, because only that can be rewritten into any segment.
+	 * Make sure that the timer packet (tick.h) is circulating. It starts as a copy of this packet, which must have
+	 * no IP options, because the copy is later rewritten into other segments.
 	 */
 	if (packet->transport == packet->network + answer_header_length(packet))
 		tick_start(context, settings);
 	return BIND_RECEIVE;
 }
 
-/* Ends a hello that gets no target. The RST may be lost, so each later segment of the client gets another. */
+/*
+ * Resets a connection for which no target was found. The RST may be lost, so each later segment from the client is
+ * answered with another RST.
+ */
 static __always_inline enum bind_step abort_hello(struct hello *hello, struct hello_scratch *binding,
 						  enum reason reason)
 {
@@ -270,7 +292,8 @@ static __always_inline enum bind_step read_hello(struct hello *hello, struct hel
 }
 
 /*
- * Buffers a client's segment, and handles the hello's timeouts. sni/tick.h triggers those by injecting empty segments.
+ * Buffers a client's segment, and handles the connection's timeouts. When a timer expires, sni/tick.h injects an empty
+ * segment so that this function runs.
  */
 __noinline enum bind_step receive_segment(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {
@@ -302,7 +325,7 @@ __noinline enum bind_step receive_segment(hook_context *context, struct scratch 
 	if (hello->stage == STAGE_CONNECTING)
 		return BIND_CONNECT;
 	hello_back_off(hello, settings->hz / REPLAYS_A_SECOND, settings);
-	/* The segments may have been too large for the path. */
+	/* Retransmit in smaller segments, in case the first ones were lost because they exceeded the path MTU. */
 	hello->replay_mss = min_u32(hello->replay_mss, default_mss(scratch->packet.family));
 	return BIND_REPLAY;
 }
@@ -333,7 +356,8 @@ __noinline enum bind_step connect_target(hook_context *context, struct scratch *
 		.sequence = hello->first - 1,
 		.flags = TCP_SYN,
 		.window = min_u32(hello->window << (scale == NO_SCALE ? 0 : scale), 0xffff),
-		.mss = hello->client_mss ?: cookie_mss(hello->cookie), /* client_mss is 0 after an upgrade */
+		/* An upgrade from an older version leaves client_mss at 0. */
+		.mss = hello->client_mss ?: cookie_mss(hello->cookie),
 		.scale = scale,
 		.sack = cookie_sack(hello->cookie),
 	};

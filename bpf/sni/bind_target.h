@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The steps of delayed binding for targets' packets; see bind.h. scratch->entry holds a copy of the packet's half-open
- * flow.
+ * The steps of SNI routing (delayed binding) for targets' packets; see bind.h. scratch->entry holds a copy of the
+ * packet's half-open flow.
  */
 #ifndef WEIR_SNI_BIND_TARGET_H
 #define WEIR_SNI_BIND_TARGET_H
@@ -14,8 +14,8 @@
 #include "sni/route_mark.h"
 
 /*
- * Confirms the flow, and applies the FINs seen so far (enum flow_flag). Returns false if another flow has the same
- * reply key.
+ * Confirms the flow, and applies the FIN flags in "fins". Returns false if the flow conflicts with another one, for
+ * example from the same client port to the same target.
  */
 static __always_inline bool confirm_spliced(struct scratch *scratch, __u8 fins)
 {
@@ -25,7 +25,10 @@ static __always_inline bool confirm_spliced(struct scratch *scratch, __u8 fins)
 	return result == CONFIRM_DONE || result == CONFIRM_TABLE_FULL;
 }
 
-/* Whether the target's packet acknowledges the SYN, whose sequence number is shifted if there is a PROXY header. */
+/*
+ * Whether the target's packet acknowledges our SYN. The SYN's sequence number was lowered by the length of any PROXY
+ * header.
+ */
 static __always_inline bool acknowledges_syn(struct scratch *scratch, const struct hello_scratch *binding,
 					     const struct hello *hello)
 {
@@ -33,15 +36,15 @@ static __always_inline bool acknowledges_syn(struct scratch *scratch, const stru
 }
 
 /*
- * Whether the flow must stay half open because the target has yet to acknowledge bytes that only this host can
- * retransmit.
+ * Whether this host must deliver bytes that the client will not retransmit: acknowledged data, or a PROXY header. The
+ * flow then stays half open until the target has acknowledged those bytes.
  */
 static __always_inline bool has_pending_bytes(const struct hello *hello, const struct flow *flow)
 {
 	return hello->owed || flow->mode & MODE_PROXY;
 }
 
-/* Handles a target's answer to the SYN that is not the expected SYN-ACK. */
+/* Handles a target's packet that answers our SYN with anything other than the expected SYN-ACK. */
 static __always_inline enum bind_step handle_refusal(hook_context *context, struct scratch *scratch,
 						     struct hello_scratch *binding, struct hello *hello)
 {
@@ -52,11 +55,14 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 			note_retried_refusal(&scratch->entry);
 			hello->tries = 0;
 			hello_set_timer(hello, jiffies());
-			hello_inject(context, hello, hello->spans[0].to,
-				     0); /* an empty segment triggers the next SYN, as in tick.h */
+			/* Inject an empty segment, which triggers the next SYN as an expired timer would. */
+			hello_inject(context, hello, hello->spans[0].to, 0);
 			return bind_drop(binding, REASON_SYN_REFUSED);
 		}
-		/* The client accepts an RST only with the exact sequence number that it expects (RFC 5961 section 3.2). */
+		/*
+		 * Translate the RST to the exact sequence number that the client expects, or the client would ignore it
+		 * (RFC 5961 section 3.2).
+		 */
 		scratch->entry.flow.sequence_offset = hello->cookie + 1 - binding->in.sequence;
 		record_write(&scratch->entry, HALF_OPEN);
 		hello_end(hello, HELLO_ABANDONED);
@@ -66,15 +72,18 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 	    is_direct_reply(context, &scratch->packet))
 		return BIND_BALANCE;
 	/*
-	 * The target still has an earlier connection of this port, most often in TIME-WAIT. Reset it as the client would (RFC 9293 section
-	 * 3.5.1), and let the next tick repeat the SYN.
+	 * The target still has an earlier connection from this port, most often in TIME-WAIT. Reset that connection as
+	 * a client would (RFC 9293 section 3.5.1), and let the timer retransmit the SYN at once.
 	 */
 	if (hello->tries == 1)
 		hello_set_timer(hello, jiffies());
 	return bind_reset(binding, REASON_HELLO_TAKEN);
 }
 
-/* A flow with a PROXY header is confirmed only by the target's own ACK of that header, or by its RST, which then closes the flow. */
+/*
+ * Whether this target's packet may confirm the flow. A flow with a PROXY header is confirmed only by the target's ACK
+ * of that header or by the target's RST, and the packet must pass the reverse path check.
+ */
 static __always_inline bool may_confirm(hook_context *context, struct scratch *scratch, const struct segment *segment)
 {
 	const struct flow *flow = &scratch->entry.flow;
@@ -85,7 +94,7 @@ static __always_inline bool may_confirm(hook_context *context, struct scratch *s
 		is_from_target(context, &scratch->packet, flow->target));
 }
 
-/* Decides what a target's packet means for its hello. */
+/* Advances the connection's stage for a packet from the target, and returns the next step. */
 __noinline enum bind_step match_target(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {
 	struct hello *hello = current_hello(binding);
@@ -96,7 +105,7 @@ __noinline enum bind_step match_target(hook_context *context, struct scratch *sc
 		return BIND_DROP;
 	has_accepted = scratch->entry.flow.state == FLOW_SYN_RECEIVED;
 	flags = binding->in.flags;
-	if (!hello || hello->stage < STAGE_CONNECTING) { /* the hello was evicted */
+	if (!hello || hello->stage < STAGE_CONNECTING) { /* the connection's entry was evicted */
 		if (has_accepted && may_confirm(context, scratch, &binding->in))
 			confirm_spliced(scratch, 0);
 		else if (!has_accepted && flags & (TCP_SYN | TCP_RST))
@@ -111,13 +120,16 @@ __noinline enum bind_step match_target(hook_context *context, struct scratch *sc
 	    may_confirm(context, scratch, &binding->in)) {
 		hello_end(hello, HELLO_ABANDONED);
 		confirm_spliced(scratch, hello->closed);
-	} else if (flags & TCP_FIN) { /* a half close: the target may still read */
+	} else if (flags & TCP_FIN) { /* a half-close: the target may still read the buffered bytes */
 		hello->closed |= FLOW_FIN_TARGET;
 	}
 	return BIND_BALANCE;
 }
 
-/* Stores the sequence offset and the window scales of the splice. Returns the reason if the SYN-ACK must be dropped. */
+/*
+ * Stores the sequence offset and window scales from the target's SYN-ACK in the flow. Returns REASON_NONE, or the
+ * reason why the SYN-ACK must be dropped.
+ */
 __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hello, struct segment *syn_ack)
 {
 	const struct settings *settings = settings_find();
@@ -138,8 +150,9 @@ __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hel
 	route_mark(entry, hello->route);
 	end_previous_flow(hello, entry);
 	if (!has_pending_bytes(hello, &entry->flow))
-		return REASON_NONE; /* the caller confirms the flow, which stores it */
-	resolve_conflicts(entry); /* or the replies would match a closing flow of another VIP */
+		return REASON_NONE; /* the caller confirms the flow, and that writes it to the table */
+	/* Remove any closing flow from this client port through another VIP, because it would capture the replies. */
+	resolve_conflicts(entry);
 	hello_enter(hello, STAGE_REPLAYING);
 	hello_back_off(hello, settings->hz / REPLAYS_A_SECOND, settings);
 	return record_write(entry, HALF_OPEN) ? REASON_NONE : REASON_HELLO_DROPPED;
@@ -158,15 +171,15 @@ __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 		return false;
 	learn_sack(learnt, hello, syn_ack, settings);
 	/*
-	 * The client may have got the old MSS if it was lowered within the longest possible time between our SYN-ACK and the
-	 * target's.
+	 * The client may have been offered a larger MSS if the limit was lowered after our SYN-ACK. That SYN-ACK's time
+	 * is not stored, so assume the longest possible delay.
 	 */
 	return learn_mss(learnt, hello, syn_ack->mss, settings) &&
 	       is_recent(learnt->mss_lowered, 2 * cookie_period(hello->timeout, settings) +
 						      reading_timeout(hello, settings) + settings->syn_timeout);
 }
 
-/* The largest segment that both the target and the link to it accept. */
+/* Returns the largest segment size that both the target and the link to the target accept. */
 static __always_inline __u32 mss_to_target(const struct flow *flow, __u32 mss)
 {
 	const struct target_counters *target = counters_of(flow->target);
@@ -176,7 +189,7 @@ static __always_inline __u32 mss_to_target(const struct flow *flow, __u32 mss)
 	return mss < MSS_MIN ? MSS_MIN : mss;
 }
 
-/* Handles the target's SYN-ACK, also a retransmitted one. */
+/* Handles the target's SYN-ACK, including a retransmitted SYN-ACK. */
 __noinline enum bind_step splice_flow(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {
 	struct hello *hello = current_hello(binding);
@@ -222,8 +235,8 @@ __noinline enum bind_step replay_hello(hook_context *context, struct hello_scrat
 }
 
 /*
- * Reports the target's MSS to the client with an ICMP error (RFC 1191), because the target may drop larger segments
- * silently.
+ * Reports the target's MSS to the client as an ICMP "too big" error (RFC 1191). The client was offered a larger MSS,
+ * and the target may silently drop segments of that size.
  */
 __noinline enum bind_step report_mss(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Finds the server name in a ClientHello (RFC 8446 section 4.1.2, RFC 6066 section 3). The reader takes a byte at a time and skips what
- * it does not need. So records and segments may end anywhere, and it resumes where it stopped when more bytes arrive.
+ * Finds the server name in a TLS ClientHello (RFC 8446 section 4.1.2, RFC 6066 section 3). The parser reads one byte at
+ * a time and skips the fields that it does not need. So TLS records and TCP segments may end anywhere, and parsing
+ * resumes when more bytes arrive.
  */
 #ifndef WEIR_SNI_CLIENT_HELLO_H
 #define WEIR_SNI_CLIENT_HELLO_H
@@ -20,19 +21,19 @@
 #define NAME_MAX_BYTES 254 /* including a trailing dot */
 
 /*
- * The reader returns READ_ON, READ_MORE or an enum hello_outcome. Here HELLO_ROUTED only means that a server name was
- * found, not that it has a route.
+ * The parser's functions return READ_ON (continue), READ_MORE or an enum hello_outcome. As their result, HELLO_ROUTED
+ * only means that a server name was found, not that a route matches it.
  */
 #define READ_ON -1
-#define READ_MORE -2 /* all bytes that have arrived are read */
+#define READ_MORE -2 /* the parser needs more bytes from the client */
 
 /*
- * The field that is read next. All fields before FIELD_NAME are integers. Do not renumber them, because an upgrade
- * copies the readers' state to the new data path.
+ * The ClientHello field that is read next. All fields before FIELD_NAME are integers. Do not renumber these values,
+ * because an upgrade copies the parser's state to the new data path.
  */
 enum field {
 	FIELD_MESSAGE, /* the handshake message's type and length */
-	FIELD_SESSION, /* this and the next three are the lengths of those vectors */
+	FIELD_SESSION, /* FIELD_SESSION to FIELD_EXTENSIONS are the length prefixes of those TLS vectors */
 	FIELD_CIPHERS,
 	FIELD_COMPRESSIONS,
 	FIELD_EXTENSIONS,
@@ -40,10 +41,10 @@ enum field {
 	FIELD_NAMES, /* the length of the server name list */
 	FIELD_NAME_HEAD, /* one name's type and length */
 	FIELD_NAME,
-	FIELD_PROXY_HEADER, /* comes before all others, if there is one */
+	FIELD_PROXY_HEADER, /* an optional PROXY protocol header, which precedes the ClientHello */
 };
 
-/* Reads a byte of the PROXY header, or finds that there is none. */
+/* Reads one byte of a PROXY protocol header. If the stream has no such header, switches to parsing TLS. */
 static __always_inline int read_proxy_header(struct hello_reader *reader, __u8 first_byte, __u8 byte)
 {
 	enum proxy_header header = may_begin_proxy_header(first_byte) ? proxy_header_read(reader, first_byte, byte) :
@@ -57,8 +58,8 @@ static __always_inline int read_proxy_header(struct hello_reader *reader, __u8 f
 }
 
 /*
- * Prepares to skip some bytes and then read a field of this size. A hello that ends just before its extensions, or
- * after any of them, is valid but has no server name.
+ * Sets up the parser to skip some bytes and then read a field of this size. A ClientHello that ends just before its
+ * extensions, or just after one of them, is valid but has no server name.
  */
 static __always_inline int reader_expect(struct hello_reader *reader, __u32 skip, enum field field, __u32 bytes)
 {
@@ -74,7 +75,10 @@ static __always_inline int reader_expect(struct hello_reader *reader, __u32 skip
 	return READ_ON;
 }
 
-/* Enters a vector of this length and expects its first field. The rest of the hello after that vector is ignored. */
+/*
+ * Limits the parser to a TLS vector of this length, and sets it up to read the vector's first field. Anything after the
+ * vector is ignored.
+ */
 static __always_inline int reader_enter(struct hello_reader *reader, __u32 length, enum field field, __u32 bytes)
 {
 	if (length > reader->left)
@@ -121,7 +125,7 @@ static __always_inline int read_record_header(struct hello_reader *reader, __u8 
 
 	if ((index == 0 && byte != RECORD_HANDSHAKE) || (index == 1 && byte != RECORD_MAJOR_VERSION))
 		return reader->at - reader->start <= RECORD_HEADER ? HELLO_NOT_TLS : HELLO_UNREADABLE;
-	reader->record = reader->record << 8 | byte; /* the last two bytes are the length */
+	reader->record = reader->record << 8 | byte; /* keeps the header's last two bytes, the record's length */
 	return index == RECORD_HEADER - 1 && (!reader->record || reader->record > RECORD_MAX_BYTES) ? HELLO_UNREADABLE :
 												      READ_ON;
 }
@@ -145,8 +149,8 @@ static __always_inline bool read_name(struct hello *hello, __u8 byte)
 }
 
 /*
- * Reads one byte, or skips some. These are global functions, so the verifier checks each once and not for each loop
- * iteration.
+ * Parses one byte, or skips a run of bytes. This function is global, so that the verifier checks it once and not for
+ * each loop iteration.
  */
 __noinline int read_step(struct hello *hello)
 {
@@ -205,8 +209,8 @@ __noinline int hello_read(struct hello *hello)
 }
 
 /*
- * Whether the client has sent anything besides a complete PROXY header, which an upstream balancer sends even for a
- * silent client.
+ * Whether the client has begun its ClientHello. A complete PROXY header does not count, because an upstream load
+ * balancer sends that header even if the client sends nothing.
  */
 static __always_inline bool hello_has_begun(const struct hello *hello)
 {
@@ -227,12 +231,13 @@ static __always_inline void name_copy(struct sni_key *key, const struct hello *h
 }
 
 /*
- * Finds the route for the exact server name, or else the wildcard route that replaces its first label, and stores it in
- * binding->route. Returns false if there is none.
+ * Finds the SNI route for the exact server name or, failing that, for the name with "*" as its first label. Stores the
+ * route in binding->route, or returns false if there is none.
  */
 __noinline bool sni_route_find(struct hello *hello)
 {
-	struct hello_scratch *binding = hello_scratch_find(); /* before 6.2, an argument cannot be a map key */
+	/* The key is built in scratch memory, because before Linux 6.2 a function's argument cannot be a map key. */
+	struct hello_scratch *binding = hello_scratch_find();
 	const struct route *route;
 
 	if (!hello || !binding)

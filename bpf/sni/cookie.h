@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * SYN cookies (RFC 4987 section 3.6). The sequence number of the SYN-ACK proves the client's handshake and holds the options of its
- * SYN. So a SYN needs no table entry, and a SYN flood evicts nothing.
+ * SYN cookies (RFC 4987 section 3.6). The SYN-ACK's sequence number lets us verify the client's ACK, and encodes the
+ * options of the SYN. So a SYN needs no table entry, and a SYN flood evicts nothing.
  *
  *   bits 31 to 8: a keyed hash of the addresses, the ports, the time and bits 7 to 0, plus the client's first sequence number
  *   bits 7 to 5: the client's MSS, rounded down    bit 4: SACK was agreed    bits 3 to 0: the client's window scale
@@ -21,9 +21,9 @@
 #define COOKIE_SACK 16
 
 /*
- * Returns the rounded MSS that a cookie encodes. It is used only if the exact MSS is lost; see exact_mss_slot(). The
- * eight values are packed into constants because an array would need an extra map. The first is the smallest MSS that
- * Linux sends.
+ * Returns the rounded MSS that a SYN cookie encodes in three bits. It is used only if the exact MSS is no longer
+ * cached; see exact_mss_slot(). The eight possible values are packed into constants, because an array would need an
+ * extra map. The lowest value, 48, is the smallest MSS that Linux sends.
  */
 static __always_inline __u32 cookie_mss(__u32 cookie)
 {
@@ -44,9 +44,9 @@ static __always_inline __u32 cookie_scale(__u32 cookie)
 }
 
 /*
- * The length of a cookie period in jiffies. A cookie is valid in the period in which it was made and in the next. A
- * period is at least the hello timeout, because a client whose ACK was lost, or whose hello was evicted, needs a valid
- * cookie to send its first bytes later.
+ * Returns the length of a cookie period in jiffies. A SYN cookie is valid in the period in which it was made and in the
+ * next. A period is at least as long as the ClientHello timeout, because a client may need its cookie until then: its
+ * ACK may have been lost, or its table entry evicted.
  */
 static __always_inline __u32 cookie_period(__u32 hello_timeout, const struct settings *settings)
 {
@@ -110,7 +110,10 @@ static __always_inline __u32 cookie_make(struct flow_key *key, const struct segm
 	return cookie;
 }
 
-/* The offset of a segment in the client's stream. Without a valid cookie it is a random number below 2^24. */
+/*
+ * Returns a segment's offset in the client's stream, as computed from its SYN cookie. If the cookie is invalid, the
+ * result is a random number below 2^24.
+ */
 static __always_inline __u32 cookie_offset(struct flow_key *key, const struct segment *segment, __u32 period)
 {
 	__u32 cookie = segment->acknowledgment - 1, epoch = bpf_jiffies64() / period;

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The table of connections that are waiting for a target, with the bytes that their clients have sent. A client gets an
- * entry only after a SYN cookie has verified its address. The table is set-associative, and a full set evicts its
- * oldest hello. Most hellos stay for less than a millisecond, so attackers that hold entries on purpose mostly evict
- * each other.
+ * The table of connections that are waiting for a target. Each entry (a "hello") holds the bytes that the client has
+ * sent. A client gets an entry only after a SYN cookie has verified its address. The table is set-associative, and a
+ * full set evicts its oldest entry. Most connections need their entry for less than a millisecond, so attackers that
+ * occupy entries on purpose mostly evict each other.
  *
- * A set and its hellos are read and written under the set's lock. It is not a bpf_spin_lock, because no function may
- * be called while one of those is held.
+ * A set and its entries are read and written under the set's lock. The lock is not a bpf_spin_lock, because BPF forbids
+ * function calls while such a lock is held.
  */
 #ifndef WEIR_SNI_HELLO_TABLE_H
 #define WEIR_SNI_HELLO_TABLE_H
@@ -15,17 +15,18 @@
 #include "sni/segment.h"
 
 /*
- * Spin attempts for a set's lock. Two nested loops of this length take 0.1 ms, while the lock is held for only a few
- * microseconds.
+ * How often to spin on a set's lock. Two nested loops of this length take 0.1 ms, which is ample because the lock is
+ * held for only a few microseconds.
  */
 #define LOCK_TRIES 256
 
-/* The stages of a hello. bind.h lists the transitions. */
+/* The stages of a connection that is routed by server name. bind.h lists the transitions. */
 enum stage {
-	STAGE_DONE = 0, /* kept until the entry is reused, so that a late duplicate opens no connection */
+	/* The entry is free. It keeps its contents until it is reused, so that late duplicates are recognized. */
+	STAGE_DONE = 0,
 	STAGE_READING, /* waiting for the server name */
 	STAGE_CONNECTING, /* waiting for the target to answer the SYN */
-	STAGE_REPLAYING, /* waiting for the target to acknowledge the bytes that this host has acknowledged */
+	STAGE_REPLAYING, /* waiting for the target to acknowledge the client's buffered bytes */
 };
 
 static __always_inline struct hello *hello_at(__u32 hash, __u32 way)
@@ -66,7 +67,8 @@ static __always_inline void set_unlock(__u32 hash)
 }
 
 /*
- * Returns the index (way) within its set of the hello with these addresses and ports, or HELLO_WAYS if there is none.
+ * Finds the connection with these addresses and ports. Returns its index within its set, or HELLO_WAYS if it is not in
+ * the table.
  */
 __noinline int hello_find(struct flow_key *key, __u32 hash)
 {
@@ -105,7 +107,8 @@ __noinline int count_hello(__u32 proxy, __u32 outcome)
 }
 
 /*
- * Frees a hello. The outcome is counted only if the hello was still being read; otherwise it has been counted already.
+ * Frees a connection's entry. "outcome" is counted only in STAGE_READING, because in later stages the connection's
+ * outcome has already been counted.
  */
 __noinline int hello_end(struct hello *hello, __u32 outcome)
 {
@@ -135,8 +138,9 @@ __noinline int oldest_way(struct hello_set *set)
 }
 
 /*
- * Returns the slot that records the cookie of a hello that was evicted after some of its bytes were acknowledged. The
- * client will not retransmit those bytes and would wait forever, so it gets an RST. An empty slot is 0.
+ * Returns the slot that remembers the SYN cookie of an evicted connection; 0 means that the slot is empty. The cookie
+ * is stored if some of the client's bytes had been acknowledged. The client will not retransmit those bytes and would
+ * wait forever, so its next segment is answered with an RST.
  */
 static __always_inline __u32 *eviction_note(struct hello_set *set, __u32 hash)
 {
@@ -152,8 +156,8 @@ static __always_inline bool was_evicted(__u32 hash, const struct segment *segmen
 }
 
 /*
- * Allocates an empty hello and returns its index in the set. way is the result of hello_find(). If that found a hello,
- * it is replaced; otherwise the oldest entry is.
+ * Allocates and clears an entry for a connection, and returns its index in the set. "way" is the result of
+ * hello_find(). If that found an entry, the entry is reused. Otherwise the set's oldest entry is taken.
  */
 __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 {
@@ -165,7 +169,8 @@ __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 		return HELLO_WAYS;
 	if (hello->owed && (hello->stage == STAGE_READING || hello->stage == STAGE_CONNECTING))
 		*eviction_note(set, hello->hash) = hello->cookie;
-	if (*eviction_note(set, hash) == cookie) /* the client has missed the ACK, and begins again */
+	/* An evicted client that missed our ACK resends everything from the start, so it needs no RST. */
+	if (*eviction_note(set, hash) == cookie)
 		*eviction_note(set, hash) = 0;
 	hello_end(hello, way < HELLO_WAYS ? HELLO_ABANDONED : HELLO_EVICTED);
 	__builtin_memset((__u64 *)hello, 0, offsetof(struct hello, name) + NAME_ROOM);
@@ -216,8 +221,8 @@ __noinline bool hello_copy(hook_context *context, struct hello *hello, __u32 fro
 }
 
 /*
- * Buffers the new bytes of a segment. Bytes that may have been parsed are never overwritten. Returns false if the
- * client must retransmit the segment.
+ * Buffers the new bytes of a segment. Bytes that the parser may already have read are never overwritten. Returns false
+ * if the bytes could not be stored, so that the client must retransmit them.
  */
 __noinline bool hello_buffer(hook_context *context, struct hello *hello, struct segment *segment)
 {
@@ -241,8 +246,8 @@ __noinline bool hello_buffer(hook_context *context, struct hello *hello, struct 
 }
 
 /*
- * Injects buffered bytes at ingress, as if the client had sent them. So they are counted and routed like any packet, also to a target on
- * this host or behind a tunnel.
+ * Injects buffered bytes at ingress, as if the client had just sent them. The bytes are therefore counted and routed
+ * like any other packet, even if the target is on this host or behind a tunnel.
  */
 static __always_inline void hello_inject(hook_context *context, struct hello *hello, __u32 from, __u32 length)
 {
@@ -263,14 +268,15 @@ static __always_inline void hello_inject(hook_context *context, struct hello *he
 		count_reason(REASON_REWRITE_FAILED);
 }
 
-/* Injects a range of the buffered bytes in segments of replay_mss. */
+/* Injects a range of the buffered bytes, split into segments of at most hello->replay_mss bytes. */
 __noinline int span_inject(hook_context *context, struct hello *hello, __u32 from, __u32 to)
 {
 	__u32 size;
 
 	if (!hello)
 		return 0;
-	size = min_u32(hello->replay_mss ?: MSS_DEFAULT_V4, HELLO_PART); /* replay_mss is 0 after an upgrade */
+	/* An upgrade from an older version leaves replay_mss at 0. */
+	size = min_u32(hello->replay_mss ?: MSS_DEFAULT_V4, HELLO_PART);
 #pragma clang loop unroll(disable)
 	for (int i = 0; i <= HELLO_ROOM / MSS_MIN && from < to; i++) {
 		__u32 length = branchless_min(size, to - from);

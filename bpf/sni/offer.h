@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The TCP options that clients are offered before their target is known. Window scales can be translated later, but the
- * MSS and SACK cannot. So each proxy learns which MSS and whether SACK its targets accept, and limits its offers
- * accordingly for a day.
+ * Chooses the TCP options that clients are offered before their target is known. Window scales can be translated later,
+ * but the MSS and SACK cannot. So each proxy learns its targets' MSS and whether they accept SACK, and limits its
+ * offers accordingly for a day.
  *
- * SACK must not be offered if the target declines it: the client would not treat duplicate ACKs without SACK blocks
- * as a loss, and would wait for its retransmission timeout each time. Linux declines SACK and window scaling whenever
- * it uses a SYN cookie for a SYN without timestamps.
+ * SACK must not be offered if the target declines it. The client would not treat duplicate ACKs without SACK blocks as
+ * a sign of loss, and would wait for its retransmission timeout each time. Linux declines SACK and window scaling
+ * whenever it uses a SYN cookie for a SYN without timestamps.
  */
 #ifndef WEIR_SNI_OFFER_H
 #define WEIR_SNI_OFFER_H
@@ -36,8 +36,8 @@ static __always_inline bool offers_sack(const struct target_options *learnt, con
 }
 
 /*
- * Records a target's MSS if it is below the client's, and returns whether it is. An equal MSS is ignored because some
- * targets echo the client's MSS if it is below their own. One client could otherwise lower the offer for all others.
+ * Records a target's MSS if it is below the client's MSS, and returns whether it is. An equal MSS is ignored, because
+ * some targets merely echo a client's small MSS. One client could otherwise lower the MSS that all others are offered.
  */
 static __always_inline bool learn_mss(struct target_options *learnt, const struct hello *hello, __u32 mss,
 				      const struct settings *settings)
@@ -56,8 +56,9 @@ static __always_inline bool learn_mss(struct target_options *learnt, const struc
 }
 
 /*
- * Records that a target declines SACK. While SACK is not offered to clients, it is not offered to targets either, so
- * they cannot decline it. During that time, a declined window scale shows that the target is still using SYN cookies.
+ * Records that a target declines SACK. Once that is recorded, our SYNs no longer offer SACK, so a SYN-ACK cannot show
+ * whether the target would still decline it. A declined window scale is used as the signal instead, because Linux
+ * declines both options while it uses SYN cookies.
  */
 static __always_inline void learn_sack(struct target_options *learnt, const struct hello *hello,
 				       const struct segment *syn_ack, const struct settings *settings)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Skips the header of the PROXY protocol (version 1 or 2) that a balancer in front may send before the hello. The header is not
- * interpreted, and the target gets it with all other bytes.
+ * Skips a PROXY protocol header (version 1 or 2), which an upstream load balancer may send before the ClientHello. The
+ * header is not interpreted, and is forwarded to the target with all other bytes.
  */
 #ifndef WEIR_SNI_PROXY_HEADER_H
 #define WEIR_SNI_PROXY_HEADER_H
@@ -40,8 +40,8 @@ static __always_inline bool breaks_signature(const char *signature, __u32 length
 }
 
 /*
- * Reads the next byte. When the header is complete, reader->at points past it, possibly beyond the bytes received so
- * far.
+ * Reads the next byte of a PROXY header. When the header is complete, reader->at points past its end, which may be
+ * beyond the bytes received so far.
  */
 static __always_inline enum proxy_header proxy_header_read(struct hello_reader *reader, __u8 first_byte, __u8 byte)
 {

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Records each flow's SNI route for connection lists. The flow record has no space left, so the route is kept in an
- * array indexed by flow ID.
+ * Records each flow's SNI route, so that the route can be shown when connections are listed. The flow record has no
+ * space left, so the route is kept in an array indexed by flow ID.
  *
- * A mark is the hash of the route's name XOR the flow's sequence offset. Marks need not be cleared: a later flow
- * with the same ID has a different offset, so the old mark decodes to a hash that matches no route. Later versions read
- * these marks, so the formula must not change.
+ * The stored value (a "mark") is the hash of the route's name XOR the flow's sequence offset. Marks need not be
+ * cleared. A later flow with the same ID has a different offset, so the old mark decodes to a hash that matches no
+ * route. Later versions read these marks, so the formula must not change.
  */
 #ifndef WEIR_SNI_ROUTE_MARK_H
 #define WEIR_SNI_ROUTE_MARK_H
@@ -23,7 +23,10 @@ static __always_inline __u64 route_hash(const struct sni_key *key)
 	return hash;
 }
 
-/* Marks a half-open flow whose sequence offset is set. The flow keeps its id when it is confirmed. */
+/*
+ * Records the SNI route of a half-open flow, whose sequence offset must already be set. The entry stays valid because
+ * the flow keeps its id when it is confirmed.
+ */
 static __always_inline void route_mark(struct flow_entry *entry, __u64 route)
 {
 	int id = flow_find(entry, DIRECTION_FORWARD, HALF_OPEN);

@@ -16,8 +16,11 @@
 #define SCALE_MAX 14 /* RFC 7323 section 2.3 */
 #define MSS_DEFAULT_V4 536 /* RFC 9293 section 3.7.1 */
 #define MSS_DEFAULT_V6 1220
-#define MSS_MIN \
-	256 /* the lowest MSS used for a target, and Linux's min_adv_mss; limits the number of replayed segments */
+/*
+ * The lowest MSS that is used for a target, equal to Linux's min_adv_mss. It bounds the number of segments in which the
+ * buffered bytes are sent.
+ */
+#define MSS_MIN 256
 #define SYN_OPTION_BYTES 12 /* MSS, SACK permitted and window scale */
 
 static __always_inline __u32 default_mss(__u8 family)
@@ -51,7 +54,7 @@ __noinline bool parse_again(hook_context *context, struct packet *packet, bool e
 	return true;
 }
 
-/* Returns the last two bytes of the option of this kind and length, or -1 if there is none. */
+/* Returns the last two bytes of the TCP option with this kind and length, or -1 if the header has no such option. */
 __noinline int option_value(hook_context *context, __u32 transport, __u32 kind, __u32 length)
 {
 	__u32 found = option_find(context, transport, kind);
@@ -126,10 +129,10 @@ static __always_inline bool tags_push(hook_context *context, const struct arriva
 }
 
 /*
- * Resizes the packet to this length. As in answer_resize(), cutting off the start of the transport header makes the
- * kernel cancel a partial checksum. The removed bytes are added back at once, because older kernels would otherwise
- * refuse a second resize. The packet may stay longer than requested, because no kernel trims it to less than the offset
- * of its transport header.
+ * Resizes the packet to this length, and cancels any pending checksum offload. The kernel cancels the offload when the
+ * start of the transport header is cut off. The removed bytes are added back at once, because older kernels would
+ * otherwise refuse a second resize. The packet may stay longer than requested, because the kernel never trims it to
+ * less than the offset of its transport header.
  */
 __noinline bool buffer_resize(hook_context *context, __u32 transport, __u32 length)
 {
@@ -151,7 +154,10 @@ static __always_inline void syn_options_write(__be32 *words, const struct segmen
 	words[2] = bpf_htonl(syn->scale != NO_SCALE ? nops << 24 | OPTION_SCALE << 16 | 3 << 8 | syn->scale : nops);
 }
 
-/* Writes all headers except for TCP's checksum. Returns the offset of the data, or 0 if the kernel has refused. */
+/*
+ * Writes a segment's Ethernet, IP and TCP headers, except for the TCP checksum. Returns the offset of the payload, or 0
+ * if a kernel helper fails.
+ */
 __noinline int headers_write(hook_context *context, struct arrival *arrival, struct segment *segment, bool is_answer)
 {
 	const struct hello_scratch *binding = hello_scratch_find();
@@ -193,8 +199,8 @@ __noinline int headers_write(hook_context *context, struct arrival *arrival, str
 }
 
 /*
- * Rewrites the packet into a segment that travels like the packet described by arrival, or in the opposite direction if
- * is_answer is set. The data comes from the hello. Returns false if a kernel helper fails.
+ * Rewrites the packet into this TCP segment. The addresses, MACs and VLAN tags come from "arrival", and are reversed if
+ * is_answer is set. The payload comes from the buffer in "hello". Returns false if a kernel helper fails.
  */
 __noinline bool segment_write(hook_context *context, struct arrival *arrival, struct segment *segment, bool is_answer,
 			      struct hello *hello)
@@ -217,7 +223,7 @@ __noinline bool segment_write(hook_context *context, struct arrival *arrival, st
 	       tags_push(context, arrival);
 }
 
-/* Sends binding->out back by the interface and to the MAC that the packet has come from. Returns the verdict. */
+/* Sends the segment binding->out back to the interface and the MAC that the packet came from. Returns the verdict. */
 __noinline int segment_answer(hook_context *context, struct packet *packet, struct hello_scratch *binding)
 {
 	if (!packet || !binding)

@@ -1,17 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The timers of hellos, which time out silent clients and retransmit SYNs and replayed bytes. A BPF timer cannot send
- * packets, and the node's process may not be running. So one packet, the tick, circulates through a rate-limited veth
- * pair 20 times per second, as fragments do in output/fragment_queue.h. For each hello that is due, the tick injects an
- * empty segment on the client's behalf.
+ * The timers of connections that are routed by server name. They time out silent clients, and retransmit SYNs and
+ * buffered bytes. A BPF timer cannot send packets, and the daemon may not be running. So a timer packet (the "tick")
+ * circulates through a rate-limited veth pair 20 times per second, as fragments do in output/fragment_queue.h. For each
+ * connection whose timer has expired, the tick injects an empty segment on the client's behalf.
  */
 #ifndef WEIR_SNI_TICK_H
 #define WEIR_SNI_TICK_H
 
 #include "sni/hello_table.h"
 
-#define WAKEUPS_PER_TICK 256 /* a CPU's backlog queue takes 1,000 packets */
-#define WAKEUP_TRIES 5 /* one per second; if all are lost, the listener or its interface is gone */
+#define WAKEUPS_PER_TICK 256 /* keeps the injected segments well below a CPU's backlog limit of 1,000 packets */
+/*
+ * A connection is abandoned after this many injected segments, one per second, have had no effect. Its listener or
+ * interface has then been removed.
+ */
+#define WAKEUP_TRIES 5
 
 static __always_inline bool is_due(__u32 time)
 {
@@ -19,14 +23,15 @@ static __always_inline bool is_due(__u32 time)
 }
 
 /*
- * Whether at most this many jiffies have passed. Unlike elapsed(), it does not mistake a very old time for the present.
+ * Whether at most "duration" jiffies have passed since "time". elapsed() is not used, because it returns 0 for a time
+ * that is so old that it appears to be in the future.
  */
 static __always_inline bool is_recent(__u32 time, __u32 duration)
 {
 	return jiffies() + 1 - time <= duration;
 }
 
-/* Starts the tick with a copy of this packet, unless it is circulating. */
+/* Starts the timer packet as a copy of the current packet, unless a timer packet is already circulating. */
 static __always_inline void tick_start(hook_context *context, const struct settings *settings)
 {
 	struct hello_state *state = hello_state_find();
@@ -37,7 +42,10 @@ static __always_inline void tick_start(hook_context *context, const struct setti
 	bpf_clone_redirect(context, state->interface, 0);
 }
 
-/* Injects a segment for a hello that is due. Returns the number of injected segments: 0 or 1. */
+/*
+ * If a connection's timer has expired, injects an empty segment to trigger its timeout handling. Returns the number of
+ * injected segments: 0 or 1.
+ */
 __noinline int hello_wake(hook_context *context, __u32 set, __u32 way)
 {
 	const struct settings *settings = settings_find();
@@ -69,8 +77,8 @@ __noinline int set_wake(hook_context *context, __u32 index)
 }
 
 /*
- * Wakes the hellos that are due, and loops the tick again. If several ticks were started at once, they share the
- * cursor.
+ * Handles the timer packet: triggers the connections whose timers have expired, and sends the packet around the veth
+ * pair again. If several timer packets circulate, they share the work through state->cursor.
  */
 static __always_inline int tick(hook_context *context)
 {

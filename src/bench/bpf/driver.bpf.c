@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * Runs a program on each packet of a plan. The header is restored each time, because BPF_PROG_TEST_RUN does not undo
- * the previous run's changes to the packet. That overhead is measured with the program `nothing`, and subtracted.
+ * Runs a program on each packet that a struct plan describes. The header is restored each time, because
+ * BPF_PROG_TEST_RUN does not undo the previous run's changes to the packet. The benchmark measures that overhead with
+ * the program `nothing`, and subtracts it.
  */
 #include "plan.h"
 

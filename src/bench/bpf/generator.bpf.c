@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * Traffic programs: a source that BPF_PROG_TEST_RUN drives with live frames, a sink that counts, and a minimal
- * forwarder as a baseline.
+ * The benchmark's traffic programs: a packet generator that BPF_PROG_TEST_RUN runs in live-frames mode, a sink that
+ * counts packets, and a minimal forwarder as a baseline.
  */
 #include <linux/if_ether.h>
 #include <linux/ip.h>
@@ -36,7 +36,7 @@ struct {
 	__type(value, __u32);
 } ways SEC(".maps");
 
-/* The number of words written in a 60-byte frame: a little more than the headers up to UDP. */
+/* The number of 8-byte words that are written in each 60-byte frame. They cover the Ethernet, IP and UDP headers. */
 #define GENERATED_WORDS 7
 
 /*

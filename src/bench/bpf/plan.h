@@ -15,28 +15,29 @@
 #define FIRST_CLIENT_PORT 1024
 
 enum pick {
-	PICK_SAME = 0,    /* always flow 0 */
-	PICK_RANDOM = 1,   /* a random flow from 0 to mask */
-	PICK_SEQUENCE = 2, /* the next flow */
+	PICK_SAME = 0,    /* always use flow 0 */
+	PICK_RANDOM = 1,   /* use a random flow from 0 to plan.mask */
+	PICK_SEQUENCE = 2, /* use the flows in order */
 };
 
 struct plan {
 	__u64 frame[FRAME_WORDS];
 	__u64 answer[FRAME_WORDS]; /* a reply of the same flow, sent after each frame */
-	__u32 address_at; /* offset of the client's address, or of its last word */
+	/* The offset in "frame" of the client's IPv4 address, or of the last word of its IPv6 address. */
+	__u32 address_at;
 	__u32 port_at;   /* offset of the client's port */
-	__u32 answer_address_at; /* 0: no replies are sent */
+	__u32 answer_address_at; /* like address_at, but in "answer"; 0: no replies are sent */
 	__u32 answer_port_at;
-	__u32 mask; /* the number of flows minus 1; that number is a power of two */
+	__u32 mask; /* the number of flows, which must be a power of two, minus 1 */
 	__u32 pick; /* enum pick */
-	__u32 program;  /* driver: the program to run */
-	__u32 interface; /* generator: the outgoing interface */
-	__u32 client; /* last word of flow 0's client address, host order */
-	__u32 flow; /* the flow of the last frame; with PLAN_ANSWERS its reply comes next */
+	__u32 program;  /* for driver.bpf.c: the index of the program to run */
+	__u32 interface; /* for generator.bpf.c: the outgoing interface */
+	__u32 client; /* the last word of flow 0's client address, in host order */
+	__u32 flow; /* the flow of the last frame; the bit PLAN_ANSWERS is set if its reply comes next */
 	__u64 random;
 	__u64 sequence;
-	__u64 failed;  /* packets that reached no program */
-	__u64 jiffies; /* written by tell_time */
+	__u64 failed;  /* counts the packets for which the tail call or the header write failed */
+	__u64 jiffies; /* the current time, written by the program tell_time */
 };
 
 static __always_inline __u64 random_next(__u64 *state)

@@ -56,8 +56,8 @@ static __always_inline void fill(struct nat_entry *entry, __be32 from, __be16 fr
 }
 
 /*
- * Creates both entries of a new flow, and copies the forward one to *forward. Returns -1 without a listener, and -2 if
- * the flow cannot be served.
+ * Creates the forward and reply entries of a new flow, and copies the forward entry to *forward. Returns -1 if there is
+ * no listener, and -2 if the flow cannot be served.
  */
 static __noinline int open_flow(struct nat_key *key, struct nat_entry *forward)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Tables of the prototype, see prototype.bpf.c. */
+/* The maps of the baseline load balancer in prototype.bpf.c. */
 #ifndef WEIR_BENCH_PROTOTYPE_H
 #define WEIR_BENCH_PROTOTYPE_H
 

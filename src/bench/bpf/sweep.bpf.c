@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * Runs the data path's expiry one slice per program run instead of from a timer, because the kernel accounts time only
- * for programs.
+ * Runs one step of the data path's flow expiry as an ordinary program instead of from the timer. The benchmark needs
+ * this because the kernel's run time statistics cover only programs.
  */
 #include "weir_expire.bpf.c"
 

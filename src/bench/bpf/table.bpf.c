@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * Operates on the data path's flow table: fills it, ages flows as under steady traffic, and measures the cost of a
- * lookup alone, compared to a table with two entries per flow.
+ * Benchmark programs for the data path's flow table. They fill the table, age its flows as steady traffic would, and
+ * measure the cost of a lookup alone. The baseline is a hash map with two entries per flow.
  */
-/* This program calls nothing that needs a hook. */
+/* The functions of hook/hook.h are declared but not defined here, which is harmless because nothing calls them. */
 #pragma clang diagnostic ignored "-Wundefined-internal"
 #include <stdbool.h>
 #include "flow/port_index.h"
@@ -23,7 +23,7 @@ struct pair_entry {
 	__u64 words[8];
 };
 
-/* The prototype's table. This program shares it, so the size declared here does not apply. */
+/* The hash map of prototype.bpf.c. This program reuses that map, so the size declared here has no effect. */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
 	__uint(max_entries, 1);
@@ -32,8 +32,8 @@ struct {
 } nat_entries SEC(".maps");
 
 struct walk {
-	struct flow_entry first; /* flow 0 */
-	struct flow_entry entry; /* the current entry */
+	struct flow_entry first; /* flow 0, the template for all other flows */
+	struct flow_entry entry; /* the flow that is being added or looked up */
 	struct hop hop; /* the next hop to the clients */
 	__u64 random;
 	__u64 sum; /* collects the results, so that the compiler cannot optimise the lookups away */
@@ -42,7 +42,7 @@ struct walk {
 	__u32 client;
 	__u32 hz;
 	__u32 next;    /* the next flow to add */
-	__u32 targets; /* the number of targets, used in round robin */
+	__u32 targets; /* the number of targets, which are assigned to the flows in turn */
 	__u32 pad;
 };
 
@@ -64,7 +64,7 @@ static __always_inline struct walk *walk_find(void)
 	return bpf_map_lookup_elem(&walks, &zero);
 }
 
-/* Writes a flow's addresses and ports into the current entry. */
+/* Sets the client address and port in walk->entry to those of the flow with this number. */
 static __always_inline void aim(struct walk *walk, __u32 number)
 {
 	struct flow_entry *entry = &walk->entry;
@@ -85,8 +85,8 @@ static __always_inline void begin(struct walk *walk)
 }
 
 /*
- * Adds a full NAT flow. Its source address and port are derived from the flow's number, like its client's, so that a
- * plan can generate its replies. Source address indices start at 1.
+ * Adds a full NAT flow. Its source address and port are derived from the flow's number, so that the benchmark can
+ * generate matching replies. Source address indices start at 1.
  */
 static __always_inline bool add_translated(struct flow_entry *entry, __u32 number)
 {
@@ -270,9 +270,9 @@ static int age(void *map, const void *key, struct flow_bucket *bucket, struct ag
 }
 
 /*
- * Gives the flows random ages. flow.seen is updated once a second, so under steady traffic the ages are spread over
- * that second. Without this, a short benchmark burst would update either all flows or none. Ages stay below half a
- * second, to leave the other half for the burst.
+ * Gives the flows random idle times. flow.seen is updated once a second, so under steady traffic the updates are spread
+ * over time. Without random idle times, a short burst of packets would update either all flows or none. The idle times
+ * stay below half a second, which leaves the other half for the burst.
  */
 SEC("xdp.frags")
 int age_flows(struct xdp_md *context)

@@ -91,7 +91,7 @@ static enum progress go_on(struct talk *talk, double until)
 	return !length && talk->received == 1 ? DONE : BROKEN;
 }
 
-/* Keeps this many connections running until the deadline. With 0, it returns once the current ones have ended. */
+/* Keeps this many connections running until the deadline. If "connections" is 0, only waits for the current ones. */
 static void run(int connections, double until)
 {
 	struct epoll_event events[EVENTS];
@@ -128,7 +128,10 @@ static void measure(int connections, double seconds)
 
 	handshakes = bytes = 0;
 	run(connections, began + seconds);
-	/* Wait briefly for pending handshakes: they have already used CPU time, but a stalled one must not skew the rate. */
+	/*
+	 * Wait for pending handshakes, because they have already used CPU time. Keep the wait short, so that a stalled
+	 * handshake does not skew the rate.
+	 */
 	run(0, now() + seconds / 5);
 	printf("{\"seconds\": %f, \"machineSeconds\": %f, \"handshakes\": %ld, \"bytes\": %ld, ", now() - began,
 	       machine_seconds() - worked, handshakes, bytes);
@@ -149,7 +152,7 @@ int main(int count, char **arguments)
 	context = kind < RECORDED ? context_new(kind, false) : NULL;
 	poll = epoll_create1(0);
 	flights_load();
-	/* The first handshake is not measured: it resolves the neighbours and obtains the session. */
+	/* The first handshake is not measured, because it resolves the neighbours' MACs and obtains the TLS session. */
 	begin();
 	run(0, now() + HANDSHAKE_TIMEOUT);
 	require(handshakes == 1, "complete a first handshake");

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* record NAME: makes a full handshake in memory, and writes its flights to files. */
+/* record NAME: performs a full TLS handshake in memory, and writes each flight (one side's messages) to a file. */
 #include "talk.h"
 
 int main(int count, char **arguments)

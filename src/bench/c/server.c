@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* server KIND PORT...: answers handshakes in one thread, until it is ended. */
+/* server KIND PORT...: answers TLS handshakes in one thread, until the process is killed. */
 #define _GNU_SOURCE
 #include "talk.h"
 #include <errno.h>
@@ -7,7 +7,7 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
-/* Opens a listening socket. It is polled as a struct talk with is_server false, unlike the accepted connections. */
+/* Opens a listening socket. The event loop recognizes it by its struct talk, in which is_server is false. */
 static void listen_on(const char *port, int poll)
 {
 	struct sockaddr_in address = address_of("0.0.0.0", port);

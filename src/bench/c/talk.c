@@ -152,7 +152,7 @@ enum progress talk_shake(struct talk *talk)
 
 void talk_end(struct talk *talk)
 {
-	if (talk->tls) /* without this, its session could not be resumed */
+	if (talk->tls) /* mark the shutdown as clean, or OpenSSL would not resume the session */
 		SSL_set_shutdown(talk->tls, SSL_SENT_SHUTDOWN | SSL_RECEIVED_SHUTDOWN);
 	SSL_free(talk->tls);
 	close(talk->socket);

@@ -23,9 +23,9 @@ struct talk {
 	int socket;
 	bool is_server;
 	bool has_shaken;
-	SSL *tls;   /* NULL: recorded flights are replayed instead */
-	int flight; /* the current flight */
-	size_t at;  /* the bytes of that flight transferred so far */
+	SSL *tls;   /* NULL if a recorded handshake is replayed instead of real TLS */
+	int flight; /* the index of the handshake flight that is being replayed */
+	size_t at;  /* the bytes of the current flight that have been sent or received */
 	double began;
 	long received; /* bytes received after the handshake */
 };
@@ -38,7 +38,7 @@ SSL_CTX *context_new(enum kind kind, bool is_server);
 FILE *flight_open(int flight, const char *mode);
 void flights_load(void);
 
-/* Registers a connection with epoll. If context is NULL, the connection replays recorded flights. */
+/* Registers a connection with epoll. If context is NULL, the connection replays a recorded handshake. */
 struct talk *talk_new(int socket, int poll, SSL_CTX *context, bool is_server);
 enum progress talk_shake(struct talk *talk);
 void talk_end(struct talk *talk);

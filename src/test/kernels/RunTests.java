@@ -13,7 +13,7 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 
-/** Runs test classes in the guest, where Maven would be slow: a line a test, then the counts. */
+/** Runs JUnit classes in a virtual machine, where Maven is slow. Prints one line per test, and then the totals. */
 final class RunTests implements TestExecutionListener {
 
     public static void main(String[] classes) {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Runs in the guest: loads the data path's objects as the node does (one set of maps), and sends packets through
- * it. Prints one line per check, beginning with "ok" or "FAIL". The exit code is 1 if a check failed.
+ * Runs in a virtual machine. Loads the data path's BPF objects with one shared set of maps, and sends packets through
+ * them. Prints one line per check, beginning with "ok" or "FAIL". The exit code is 1 if a check failed.
  *
  *   guest DIRECTORY INTERFACE PEER
  *
@@ -79,7 +79,7 @@ static void print_log_end(void)
 	printf("%s\n", at);
 }
 
-/* Opens an object, which reuses the maps of objects opened before. */
+/* Opens a BPF object file, and makes it share the maps of the objects that are already loaded. */
 static struct bpf_object *open_object(const char *directory, const char *name)
 {
 	struct bpf_object *object;
@@ -99,7 +99,7 @@ static struct bpf_object *open_object(const char *directory, const char *name)
 	return object;
 }
 
-/* Loads all programs of an object, and prints the verifier's "processed 1234 insns (limit ...)" of each. */
+/* Loads all programs of an object, and prints the verifier's instruction count for each program. */
 static struct bpf_object *load_object(const char *directory, const char *name)
 {
 	struct bpf_object *object = open_object(directory, name);
@@ -128,7 +128,7 @@ static struct bpf_object *load_object(const char *directory, const char *name)
 	return object;
 }
 
-/* Loads one program, and prints why the verifier refuses it, if it does. */
+/* Loads one program alone, and prints the verifier's log if the load fails. */
 static void explain_program(const char *directory, const char *name, const char *only)
 {
 	struct bpf_object *object = open_object(directory, name);
@@ -148,7 +148,7 @@ static void explain_program(const char *directory, const char *name, const char 
 	bpf_object__close(object);
 }
 
-/* libbpf stops at the first program that is refused, so each is loaded alone. */
+/* Loads an object's programs one at a time, because libbpf stops at the first program that the verifier refuses. */
 static void explain_object(const char *directory, const char *name)
 {
 	struct bpf_object *object = open_object(directory, name);

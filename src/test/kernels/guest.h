@@ -7,13 +7,13 @@
 #include <stdbool.h>
 #include "abi/abi.h"
 
-/* Prints "ok" or "FAIL" followed by the description, and returns "fine". */
+/* Prints "ok" or "FAIL" followed by the description, and returns the parameter "fine". */
 bool check(bool fine, const char *what);
 
-/* A map of the loaded objects, NULL if there is none of this name. */
+/* Returns the loaded map with this name, or NULL. */
 struct bpf_map *map_of(const char *name);
 
-/* A loaded program's descriptor, negative if there is none of this name. */
+/* Returns the file descriptor of the loaded program with this name, or a negative number. */
 int program_of(const char *name);
 
 /* Reads one element of an array map. Leaves *value unchanged if there is no such element. */

@@ -15,7 +15,7 @@
 #include "guest.h"
 
 #define BUCKETS 256 /* the number of flow table buckets in use */
-#define SLOTS_IN_WORD 4 /* as in bpf/abi/config_maps.h */
+#define SLOTS_IN_WORD 4 /* must match the value in bpf/abi/config_maps.h */
 #define LISTENER_PORT 80
 #define TARGET_PORT 8080
 #define CLIENT "\x02\0\0\0\0\x02" /* a neighbour's MAC ends with the same number as its IP address */
@@ -105,8 +105,8 @@ static struct frame segment(int family, struct party from, struct party to, __u8
 }
 
 /*
- * Whether the frame has these endpoints and valid checksums. If mac is given, it must be the destination MAC, and the
- * TTL must be decremented.
+ * Whether the frame has these endpoints and valid checksums. If mac is not NULL, the frame must also have been routed:
+ * it must have that destination MAC and a decremented TTL.
  */
 static bool is_between(const struct frame *frame, int family, struct party from, struct party to, const char *mac)
 {
@@ -188,7 +188,7 @@ static bool connect_through(const char *there, const char *back, int family, int
 	step(back, interface, family, segment(family, target, client, SYN | ACK, 500, 101), reply, client_mac,
 	     "SYN-ACK");
 	step(there, interface, family, segment(family, client, vip, ACK, 101, 501), forward, TARGET, "ACK");
-	if (!strcmp(back, "weir_xdp")) /* XDP leaves an unknown next hop to weir_ingress */
+	if (!strcmp(back, "weir_xdp")) /* XDP needs a cached next hop, so send the first reply through TC */
 		step("weir_ingress", interface, family, segment(family, target, client, ACK, 501, 101), reply,
 		     client_mac, "first answer");
 	step(back, interface, family, segment(family, target, client, ACK, 501, 101), reply, client_mac, "answer");

@@ -22,28 +22,28 @@ import java.util.Random;
 import java.util.StringJoiner;
 
 /**
- * Both ends of the lab's connections.
+ * The client and the server for the tests of network cards.
  *
  * <pre>
- * Traffic serve                              answers on port 8080, TCP and UDP, until it is killed; says "serves" first
- * Traffic ask ADDRESS PORT BYTES CHECK...    one line with a cell for each check: "right", or what was wrong
+ * Traffic serve                              prints "serves", then serves TCP and UDP on port 8080 until it is killed
+ * Traffic ask ADDRESS PORT BYTES CHECK...    runs the checks, and prints "right" or the error for each, on one line
  * Traffic flood ADDRESS PORT BYTES FROM FLOWS
- *                                            UDP from FLOWS ports by turns, from port FROM on, until it is killed. Each is
- *                                            answered once before, and asks again; then it says "floods"
+ *                                            opens FLOWS UDP flows from consecutive ports starting at FROM, prints
+ *                                            "floods", then sends on the flows in turn until it is killed
  * </pre>
  */
 final class Traffic {
 
     private static final int PORT = 8080;
     private static final int SMALL_REQUESTS = 20;
-    private static final int DATAGRAM = 4000; // three fragments on a link of 1,500
+    private static final int DATAGRAM = 4000; // needs three fragments at an MTU of 1,500
     private static final int DATAGRAM_TRIES = 3;
     private static final int PATIENCE_MS = 3000;
 
     private static final byte TLS_HANDSHAKE = 22;
     private static final int HELLO_BYTES = 1800;
 
-    /** With a server name, each TCP connection begins with a hello. */
+    /** The TLS server name. If it is set, each TCP connection begins with a ClientHello. */
     private static final String NAME = System.getProperty("name", "");
 
     private Traffic() {}
@@ -77,7 +77,7 @@ final class Traffic {
         System.out.println(cells);
     }
 
-    /** The same bytes at both ends. */
+    /** Returns pseudo-random bytes that depend only on the count, so that client and server can compare them. */
     private static byte[] bytes(int count) {
         byte[] bytes = new byte[count];
         new Random(count).nextBytes(bytes);
@@ -111,7 +111,7 @@ final class Traffic {
         return socket;
     }
 
-    /** A ClientHello of two segments, with the name at its end. */
+    /** Builds a ClientHello that takes two TCP segments, with the server name at its end. */
     private static byte[] hello() {
         int padding = HELLO_BYTES - 65 - NAME.length();
         ByteBuffer hello = ByteBuffer.allocate(HELLO_BYTES).put(new byte[] {TLS_HANDSHAKE, 3, 1});
@@ -124,14 +124,14 @@ final class Traffic {
 
     private static void ask(Socket socket, char what, int count) throws IOException {
         DataOutputStream to = new DataOutputStream(socket.getOutputStream());
-        to.writeLong((long) what << 32 | count); // one segment
+        to.writeLong((long) what << 32 | count); // a single write, so that the request is one segment
     }
 
-    /** Moves the bytes and compares them; closes the connection when its time is over, which ends a write that hangs, too. */
+    /** Uploads or downloads the bytes, and verifies them. A timeout closes the socket, to end a blocked write. */
     private static String transfer(InetSocketAddress server, byte[] bytes, boolean up) {
         int done = 0;
         try (Socket socket = connect(server)) {
-            // An emulated card may carry only a megabyte a second.
+            // An emulated NIC may transfer only one megabyte per second.
             int patienceMs = 10_000 + bytes.length / 500;
             Thread.ofVirtual().start(() -> closeAfter(patienceMs, socket));
             socket.setSoTimeout(patienceMs);
@@ -166,8 +166,8 @@ final class Traffic {
     }
 
     /**
-     * Retries as UDP applications do: a datagram above the path MTU is lost once in each direction before the sender
-     * learns the MTU.
+     * Checks that a large datagram is echoed. The check retries, because a datagram above the path MTU is lost once in
+     * each direction before its sender learns the MTU.
      */
     private static String datagram(InetSocketAddress server) {
         byte[] bytes = bytes(DATAGRAM);
@@ -211,7 +211,7 @@ final class Traffic {
         }
     }
 
-    /** Retries until there is an answer, as UDP applications do. */
+    /** Sends a small datagram and waits for its echo, with retries. */
     private static void greet(DatagramSocket socket) throws IOException {
         byte[] hello = new byte[4];
         socket.setSoTimeout(PATIENCE_MS / DATAGRAM_TRIES);
@@ -240,7 +240,7 @@ final class Traffic {
     private static void serve() throws IOException {
         for (NetworkInterface card : NetworkInterface.networkInterfaces().toList()) {
             for (InetAddress own : card.inetAddresses().toList()) {
-                // A socket for each address: an answer comes from the address that was asked.
+                // Bind one socket to each address, so that a reply comes from the address that the client used.
                 DatagramSocket socket = new DatagramSocket(new InetSocketAddress(own, PORT));
                 Thread.ofPlatform().start(() -> echo(socket));
             }
@@ -262,7 +262,7 @@ final class Traffic {
                 socket.receive(packet);
                 socket.send(packet);
             } catch (IOException failed) {
-                System.err.println("UDP: " + failed); // such as an ICMP error about the answer before
+                System.err.println("UDP: " + failed); // e.g. an ICMP error about the previous reply
             }
         }
     }
