@@ -20,10 +20,10 @@ public final class AdvertisedAddress {
     private AdvertisedAddress() {}
 
     /**
-     * The configured address; otherwise the source address of the route to the first seed; otherwise the first address
-     * of an interface.
+     * Returns the address to advertise. The first choice is the configured address, the second is the source address of
+     * the route to the first seed, and the last is the first address of an interface.
      *
-     * @throws IllegalStateException if there is none
+     * @throws IllegalStateException if the host has no usable address
      */
     static IpAddress of(Cluster settings) {
         IpAddress bind = settings.bindAddress();
@@ -79,7 +79,7 @@ public final class AdvertisedAddress {
                 .findFirst();
     }
 
-    /** The local address of the route to a destination. Connecting a datagram socket sends no packet. */
+    /** Finds the source address for a destination by connecting a UDP socket, which sends no packet. */
     private static Optional<IpAddress> source(InetSocketAddress to) {
         try (DatagramSocket socket = new DatagramSocket()) {
             socket.connect(to);

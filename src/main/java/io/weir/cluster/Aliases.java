@@ -8,9 +8,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Maps aliases of members (host names, VIPs, NAT addresses) to their advertised addresses. Messages must go to the
- * advertised address, because a node accepts only one connection of each kind from a peer, and a second would close the
- * first. Aliases expire, because a VIP can move. Times are nanoseconds of a monotonic clock.
+ * Maps the aliases of cluster members (host names, VIPs, NAT addresses) to their advertised addresses. A peer accepts
+ * only one connection of each kind from this node, so a second connection through an alias would close the first one.
+ * Aliases expire, because a VIP can move. Times are nanoseconds of a monotonic clock.
  */
 final class Aliases {
 
@@ -25,7 +25,6 @@ final class Aliases {
 
     private record Alias(PeerAddress own, long since) {}
 
-    /** @param isMember tests whether an address belongs to another member */
     Aliases(PeerAddress self, Predicate<PeerAddress> isMember) {
         this.self = self;
         this.isMember = isMember;
@@ -42,7 +41,7 @@ final class Aliases {
         }
     }
 
-    /** Maps a dialed address to that of the member (or this node) that recently answered there, if there is one. */
+    /** Returns the advertised address of the member that a dialed address leads to, or else the dialed address. */
     PeerAddress resolve(PeerAddress called, long now) {
         Optional<Alias> alias;
         synchronized (this) {
@@ -54,12 +53,14 @@ final class Aliases {
                 .orElse(called);
     }
 
-    /** The advertised address of the node that last answered at an address, even if it is dead. Returns the argument if none has. */
+    /**
+     * Returns the advertised address of the last node, dead or alive, that answered at {@code called}. If no node has
+     * answered there, returns {@code called}.
+     */
     synchronized PeerAddress lastOwner(PeerAddress called) {
         return Optional.ofNullable(aliases.get(called)).map(Alias::own).orElse(called);
     }
 
-    /** Whether this address leads to a member or to this node. */
     boolean leadsToMember(PeerAddress called, long now) {
         return isKnown(resolve(called, now));
     }

@@ -10,14 +10,12 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.util.function.Consumer;
 
-/**
- * Converts scalecube's messages to bytes and back. Only classes of the {@link MessageAllowlist} are written or created.
- */
+/** Serializes and deserializes scalecube's messages, allowing only the classes on the {@link MessageAllowlist}. */
 final class AllowlistCodec implements MessageCodec {
 
     private final Consumer<Sighting> sightings;
 
-    /** @param sightings receives each member state that this node sends to others */
+    /** @param sightings receives each member's status (such as alive or suspect) that this node sends to peers */
     AllowlistCodec(Consumer<Sighting> sightings) {
         this.sightings = sightings;
     }

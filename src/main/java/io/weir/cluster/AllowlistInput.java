@@ -9,17 +9,17 @@ import java.io.ObjectInput;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads messages with classes of the {@link MessageAllowlist}. Never allocates more memory than the message has bytes.
+ * Deserializes messages that contain only classes on the {@link MessageAllowlist}. The reader never allocates more
+ * bytes than the message has.
  */
 final class AllowlistInput implements ObjectInput {
 
-    /** Maximum nesting depth. A gossiped member record has six levels. */
+    /** The maximum nesting depth of objects. A gossiped membership record is nested six levels deep. */
     private static final int MAX_DEPTH = 8;
 
     private final DataInputStream in;
     private Context context = new Context(Message.class, 0);
 
-    /** The object that is being read. */
     private static final class Context {
         private final Class<?> type;
         private final int depth;
@@ -77,7 +77,7 @@ final class AllowlistInput implements ObjectInput {
         return object;
     }
 
-    /** Except in a member record, an int is an element count, so it cannot exceed the number of bytes left. */
+    /** Reads an int. Outside membership records, every int is an element count and must fit the remaining bytes. */
     @Override
     public int readInt() throws IOException {
         int number = in.readInt();

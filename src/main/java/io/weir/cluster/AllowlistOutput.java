@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Writes messages with classes of the {@link MessageAllowlist} and refuses all others. */
+/** Serializes messages, and refuses any class that is not on the {@link MessageAllowlist}. */
 final class AllowlistOutput extends DataOutputStream implements ObjectOutput {
 
     static final int NULL = 0;
@@ -21,7 +21,7 @@ final class AllowlistOutput extends DataOutputStream implements ObjectOutput {
 
     private final Consumer<Sighting> sightings;
 
-    /** @param sightings receives each member state that is written */
+    /** @param sightings receives each member's status (such as alive or suspect) that is serialized */
     AllowlistOutput(OutputStream out, Consumer<Sighting> sightings) {
         super(out);
         this.sightings = sightings;

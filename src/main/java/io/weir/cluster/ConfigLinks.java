@@ -33,19 +33,19 @@ public final class ConfigLinks {
         receiver.accept(peer, frame);
     }
 
-    /** @param consumer receives the frames, and throws IllegalArgumentException for a malformed one */
+    /** Sets the consumer of received frames. It must throw IllegalArgumentException for a malformed frame. */
     public void onFrame(BiConsumer<NodeId, byte[]> consumer) {
         receiver = consumer;
     }
 
-    /** The live peers, except those known to run a version without configuration links. */
+    /** Returns the live peers, except those whose version is known to be too old to share configurations. */
     public Set<NodeId> peers() {
         Set<NodeId> peers = new TreeSet<>(membership.present());
         peers.removeIf(peer -> peer.equals(membership.self()) || !supportsConfig.getOrDefault(peer, true));
         return peers;
     }
 
-    /** Never blocks. Returns false if the frame is dropped. */
+    /** Queues a frame for a peer without blocking. Returns false if the frame is dropped. */
     public boolean send(NodeId peer, byte[] frame) {
         return supportsConfig.getOrDefault(peer, false)
                 && frame.length <= LinkKind.CONFIG.frameBytes()
@@ -55,7 +55,7 @@ public final class ConfigLinks {
                         .orElse(false);
     }
 
-    /** See {@link io.weir.cluster.link.Invitations#offer}. */
+    /** Creates a one-time token with which a new node can fetch the given welcome message. */
     public String invite(byte[] welcome) {
         return links.invitations().offer(welcome);
     }

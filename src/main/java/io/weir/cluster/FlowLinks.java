@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Keeps a flow replication link to each member, and passes each peer's events to the replication in order. */
+/** Keeps a flow replication link open to each peer, and reports link events and frames to {@link Replication}. */
 final class FlowLinks implements AutoCloseable {
 
     private final Links links;
@@ -25,7 +25,7 @@ final class FlowLinks implements AutoCloseable {
     private Optional<Replication> replication = Optional.empty();
     private volatile Optional<PersistenceExchange> persistence = Optional.empty();
 
-    /** The link to one process of a node. {@code up} is the state that was last reported to the replication. */
+    /** The link to one peer process. {@code up} is the link state that was last reported to {@link Replication}. */
     private static final class Route {
         private final PeerAddress address;
         private Optional<OutgoingLink> link = Optional.empty();
@@ -130,7 +130,7 @@ final class FlowLinks implements AutoCloseable {
         listener.ifPresent(there -> there.frame(peer, frame));
     }
 
-    /** The link to a peer as the replication sees it, valid while the connection is up. */
+    /** Adapts a connection to the {@link PeerLink} interface. It accepts frames only while the connection is up. */
     private record Link(NodeId peer, Route route, FlowKind holds, boolean readsCloseFlags) implements PeerLink {
         @Override
         public boolean offer(byte[] frame) {

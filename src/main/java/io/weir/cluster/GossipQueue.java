@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes gossip to another thread, because scalecube's thread also answers pings and must not block. If the queue is
- * full, gossip is dropped and counted.
+ * Hands received gossip to a separate thread, because the receiving thread also answers pings and must not block. If
+ * the queue is full, the message is dropped and counted.
  */
 final class GossipQueue implements AutoCloseable {
 

@@ -3,8 +3,8 @@ package io.weir.cluster;
 import java.time.Duration;
 
 /**
- * Detects that this node has been without its expected peers for too long. Nodes that start together find each other
- * within moments, so the alarm waits. It is raised once, and again only after a peer was found.
+ * Raises an alarm when this node has had no peers for too long. The alarm is delayed, because nodes that start together
+ * need a moment to find each other. It is raised only once for each period without peers.
  */
 final class IsolationAlarm {
 
@@ -20,13 +20,12 @@ final class IsolationAlarm {
     private boolean alone = true;
     private volatile boolean raised;
 
-    /** @param now the monotonic clock, in nanoseconds */
+    /** Creates the alarm. {@code now} is in nanoseconds of a monotonic clock. */
     IsolationAlarm(Duration delayNanos, long now) {
         this.delayNanos = delayNanos.toNanos();
         this.since = now;
     }
 
-    /** Updates the state and returns whether the alarm has changed. */
     synchronized Change update(boolean isAlone, long now) {
         if (isAlone && !alone) {
             since = now;

@@ -23,18 +23,18 @@ import reactor.core.publisher.MonoSink;
 import reactor.core.publisher.Sinks;
 
 /**
- * Sends scalecube's messages over links. A message is queued or refused at once; scalecube does not expect reliable
- * delivery.
+ * Sends the messages of the scalecube membership library over Weir's links. A message is either queued or refused
+ * immediately, because scalecube does not need reliable delivery.
  *
- * <p>Each time scalecube sends its member table to a node, a copy goes to some missing peers. That is how the parts of
- * a partitioned cluster find each other again, even if they are not seeds.
+ * <p>Whenever scalecube sends its member table to a node, this class also sends a copy to a few unreachable peers. This
+ * lets the parts of a partitioned cluster find each other again, even if they contain no seed.
  */
 final class LinkTransport implements Transport {
 
-    /** A dummy seed address. The member table that scalecube sends to it goes to the missing peers. */
+    /** A dummy seed address for scalecube. Member tables sent to this address are redirected to unreachable peers. */
     static final String MISSING = "missing:1";
 
-    /** Maximum number of queued messages, far more than usual. Further messages are dropped, as on a bad network. */
+    /** The limit for queued messages, far above normal load. Excess messages are dropped like lost packets. */
     private static final int QUEUE_CAPACITY = 16_384;
 
     private static final Duration EMIT_TIMEOUT = Duration.ofSeconds(3);
@@ -46,14 +46,14 @@ final class LinkTransport implements Transport {
     private final Supplier<Collection<PeerAddress>> missing;
     private final Sinks.Many<Message> arrived = Sinks.many().multicast().directBestEffort();
 
-    /** Pending requests by correlation id. Indirect pings of the same member share one id. */
+    /** The pending requests by correlation id. The value is a list, because indirect pings share one id. */
     private final Map<String, List<MonoSink<Message>>> pending = new ConcurrentHashMap<>();
 
     private volatile boolean stopped;
 
     /**
-     * @param resolver maps an alias to the member's advertised address
-     * @param missing returns the next few missing peers to contact
+     * @param resolver maps an alias of a member, such as a VIP, to the member's advertised address
+     * @param missing returns the next few unreachable peers to contact
      */
     LinkTransport(
             PeerAddress address,
@@ -109,7 +109,7 @@ final class LinkTransport implements Transport {
     private void send(PeerAddress to, byte[] bytes) {
         PeerAddress own = resolver.apply(to);
         if (own.toString().equals(address)) {
-            return; // the destination is a VIP or a name of this node
+            return; // the destination is this node's own VIP or host name
         }
         if (stopped || !links.send(DialTarget.at(own), LinkKind.CONTROL, bytes)) {
             throw new IllegalStateException("cannot queue a message to " + to);

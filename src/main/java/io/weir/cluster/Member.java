@@ -8,21 +8,20 @@ import java.util.UUID;
 /**
  * A node of the cluster, as seen by this node.
  *
- * @param boot a new id for each start of the process
+ * @param boot a random id that changes whenever the node's process restarts
  * @param address the address where peers reach the node
- * @param since the time since the node entered its state
+ * @param since the time since the node entered its current state
  */
 public record Member(NodeId node, UUID boot, PeerAddress address, State state, Duration since) {
 
     public enum State {
         ALIVE,
-        /** The node does not answer, but can still refute the suspicion. */
+        /** The node does not answer pings, but has not been declared dead yet. */
         SUSPECT,
         DEAD,
         /** The node shut down cleanly. */
         LEFT;
 
-        /** Whether a node in this state is a member. */
         public boolean isPresent() {
             return this == ALIVE || this == SUSPECT;
         }

@@ -34,12 +34,12 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The members of the cluster and the links to them. A node without peers works alone and keeps searching. */
+/** Tracks the cluster's members and the links to them. A node without peers works alone and keeps looking for peers. */
 public final class Membership implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
-    /** Maximum size of a gossip message in bytes. Each is sent to every node several times. */
+    /** The maximum size of a gossip message in bytes. It is small, because gossip is sent to each node repeatedly. */
     private static final int LARGEST_GOSSIP = 32 << 10;
 
     private final NodeId self;
@@ -64,7 +64,7 @@ public final class Membership implements AutoCloseable {
     private volatile BiConsumer<NodeId, byte[]> facts = (_, _) -> {};
 
     /**
-     * Opens the port for peers; {@link #start} joins the cluster.
+     * Opens the port that peers connect to. The node joins the cluster only when {@link #start} is called.
      *
      * @param hostName the node's display name; if empty, its id is used
      * @throws IllegalStateException if the port cannot be opened or a setting is wrong
@@ -89,7 +89,7 @@ public final class Membership implements AutoCloseable {
                 self, boot, seeds, settings.gossip(), settings.detection(), transport, codec, new NetworkEvents());
     }
 
-    /** @throws IllegalStateException if this host lacks the name or the address that a cluster needs */
+    /** @throws IllegalStateException if this host's name does not resolve, or peers could not reach the host */
     public static void requireHost(Cluster settings) {
         Swim.requireHostName();
         AdvertisedAddress.of(AdvertisedAddress.bound(settings));
@@ -125,7 +125,7 @@ public final class Membership implements AutoCloseable {
                 self, boot, address, Duration.ofNanos(System.nanoTime() - started), hostName, standing.get());
     }
 
-    /** @param present supplies this node's readiness, which is sent in each handshake; must not block */
+    /** Sets the source of this node's readiness, which is sent in each handshake. The supplier must not block. */
     public void reportStanding(Supplier<Identity.Standing> present) {
         standing = present;
     }
@@ -146,12 +146,12 @@ public final class Membership implements AutoCloseable {
         return self;
     }
 
-    /** A new id for each start of the process. */
+    /** Returns a random id that changes whenever the process restarts. */
     public UUID boot() {
         return boot;
     }
 
-    /** All members including this node, and recently dead or departed nodes, sorted by id. */
+    /** Returns all members, including this node and nodes that recently died or left, sorted by id. */
     public List<Member> members() {
         List<Member> members = new ArrayList<>(peers.view(System.nanoTime()));
         members.add(new Member(self, boot, address, Member.State.ALIVE, Duration.ofNanos(System.nanoTime() - started)));
@@ -159,12 +159,11 @@ public final class Membership implements AutoCloseable {
         return List.copyOf(members);
     }
 
-    /** A node's display name. See {@link NodeNames}. */
     public String nameOf(NodeId node) {
         return names.of(node, members().stream().map(Member::node).toList());
     }
 
-    /** Ids of the members, this node included. */
+    /** Returns the ids of all alive or suspected members, including this node. */
     public Set<NodeId> present() {
         return members().stream()
                 .filter(member -> member.state().isPresent())
@@ -184,7 +183,7 @@ public final class Membership implements AutoCloseable {
         swim.gossip(content);
     }
 
-    /** Sets the receiver of gossip, which is always called by the same thread. */
+    /** Sets the consumer of received gossip. The consumer is always called from the same thread. */
     public void onGossip(Consumer<byte[]> consumer) {
         gossips.consumer(consumer);
     }
@@ -194,14 +193,14 @@ public final class Membership implements AutoCloseable {
         return gossips.lost();
     }
 
-    /** Sends facts to one node without blocking. Returns false if the node is not a member or the queue is full. */
+    /** Queues a frame of shared target state for a peer. Returns false for a non-member or a full queue. */
     public boolean sendFacts(NodeId peer, byte[] frame) {
         return addressOf(peer)
                 .map(there -> links.send(DialTarget.node(peer, there), LinkKind.FACTS, frame))
                 .orElse(false);
     }
 
-    /** Sets the receiver of {@link #sendFacts} frames. It throws IllegalArgumentException for a malformed frame. */
+    /** Sets the consumer of {@link #sendFacts} frames. It must throw IllegalArgumentException for a bad frame. */
     public void onFacts(BiConsumer<NodeId, byte[]> consumer) {
         facts = consumer;
     }
@@ -211,12 +210,12 @@ public final class Membership implements AutoCloseable {
         flows.replicate(replication);
     }
 
-    /** Exchanges stored persistence entries over the flow links. Call this before {@link #start}. */
+    /** Enables replication of the session persistence table. Call this before {@link #start}. */
     public void sharePersistence(PersistenceExchange exchange) {
         flows.share(exchange);
     }
 
-    /** Changes the keys and security requirements of all links. Peers that meet the new ones lose no queued frames. */
+    /** Changes the keys and security requirements of all links. Frames queued for compliant peers are not lost. */
     public void use(Keyring keyring, Cluster settings) {
         links.use(security(keyring, settings));
     }
@@ -225,20 +224,19 @@ public final class Membership implements AutoCloseable {
         return new LinkSecurity(keyring, settings.requireForwardSecrecy());
     }
 
-    /** The peers that run a version without forward secrecy. */
     public Set<NodeId> withoutForwardSecrecy() {
         return links.withoutForwardSecrecy();
     }
 
-    /** Changes the seeds. scalecube may keep contacting a removed seed until the next start. */
+    /** Changes the seed addresses. The scalecube library may keep contacting a removed seed until a restart. */
     public void seeds(List<Seed> seeds) {
         search.seeds(others(seeds));
     }
 
-    /** Stops listing and expecting a dead or departed node, until it joins again. Returns false for any other node. */
+    /** Removes a node that died or left from the member list. Returns false if the node is alive or unknown. */
     public boolean forget(NodeId node) {
         Optional<PeerAddress> gone = peers.forget(node);
-        // A replacement node may have taken over the address.
+        // Keep contacting the removed node's address if a replacement node now uses that address.
         gone.filter(own -> !peers.isPresent(own)).ifPresent(search::forget);
         gone.ifPresent(own -> LOG.info("cluster: {} at {} is forgotten", nameOf(node), own));
         return gone.isPresent();
@@ -252,7 +250,6 @@ public final class Membership implements AutoCloseable {
         return configs;
     }
 
-    /** The address where peers reach this node. */
     public PeerAddress address() {
         return address;
     }
@@ -261,14 +258,14 @@ public final class Membership implements AutoCloseable {
         return peers.address(peer);
     }
 
-    /** Runs the periodic checks and returns the missing peers to contact. Called every second. */
+    /** Runs periodic maintenance, and returns the unreachable peers to contact next. Called every second. */
     private List<PeerAddress> missing() {
         change(Roster::expire);
         log.withoutForwardSecrecy(links.withoutForwardSecrecy());
         return search.next(present().size() > 1, links);
     }
 
-    /** Why each seed does not answer. Empty unless this node has seeds and found no peer for a push-pull interval. */
+    /** Explains why no seed answers, once this node has had no peer for {@code :push-pull-interval-ms}. */
     public Optional<String> alone() {
         return search.alone(links);
     }
@@ -283,7 +280,7 @@ public final class Membership implements AutoCloseable {
         }
     }
 
-    /** Opens or closes a node's links after a membership event, and logs it. Events arrive in order. */
+    /** Opens or closes the links to a node after a membership event, and logs the event. Events arrive in order. */
     private void follow(MembershipEvent event) {
         switch (event) {
             case MembershipEvent.Joined joined -> flows.to(joined.node(), joined.address());
@@ -291,10 +288,10 @@ public final class Membership implements AutoCloseable {
             case MembershipEvent.Left left -> flows.left(left.node());
             case MembershipEvent.Died died -> {
                 flows.dead(died.node(), present());
-                links.forget(died.boot(), died.address()); // a host that has vanished never closes its connections
+                links.forget(died.boot(), died.address()); // a crashed host never closes its connections
             }
             case MembershipEvent.Suspected _, MembershipEvent.Recovered _, MembershipEvent.NameTaken _ -> {
-                // Links stay up: a suspected node may be alive.
+                // The links stay open, because a suspected node may still be alive.
             }
         }
         log.write(event);
@@ -306,12 +303,11 @@ public final class Membership implements AutoCloseable {
         flows.close();
     }
 
-    /** The address of an older node with this node's name. If there is one, this node cannot join until it restarts. */
+    /** Returns the address of an older node with the same name, which keeps this node out until it restarts. */
     public Optional<PeerAddress> olderNamesake() {
         return clash.older();
     }
 
-    /** Leaves the cluster and stops. */
     @Override
     public void close() {
         swim.close();
@@ -324,7 +320,6 @@ public final class Membership implements AutoCloseable {
         gossips.close();
     }
 
-    /** Events from scalecube and the links. */
     private final class NetworkEvents implements Swim.Listener, LinkHandler {
 
         @Override
@@ -342,9 +337,7 @@ public final class Membership implements AutoCloseable {
             }
         }
 
-        /**
-         * Facts and flows are attributed by node name, so they are accepted only from the current holder of the name.
-         */
+        /** Accepts data only from the process that currently owns a node name, because data is stored by that name. */
         @Override
         public boolean accepts(LinkKind kind, Identity peer) {
             return kind == LinkKind.CONTROL || !peers.isTaken(peer.node(), peer.boot(), peer.address());

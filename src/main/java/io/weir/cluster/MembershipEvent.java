@@ -17,13 +17,11 @@ public sealed interface MembershipEvent {
     /** The node has stopped answering. */
     record Suspected(NodeId node) implements MembershipEvent {}
 
-    /** The node answers again. */
+    /** A suspected node answers pings again. */
     record Recovered(NodeId node) implements MembershipEvent {}
 
-    /** The node shut down cleanly. */
     record Left(NodeId node) implements MembershipEvent {}
 
-    /** The node was declared dead. */
     record Died(NodeId node, UUID boot, PeerAddress address) implements MembershipEvent {}
 
     /** A second node with the same name has appeared at this address. It cannot join while the first is alive. */

@@ -7,7 +7,7 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs membership events. scalecube's own messages, several a second for each dead peer, are switched off. */
+/** Logs membership events. Logging in the scalecube library is disabled, because it logs dead peers continuously. */
 final class MembershipLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(MembershipLog.class);
@@ -40,7 +40,7 @@ final class MembershipLog {
         }
     }
 
-    /** Warns once about each peer. */
+    /** Logs one warning for each peer whose version lacks forward secrecy. */
     void withoutForwardSecrecy(Set<NodeId> peers) {
         for (NodeId peer : peers) {
             if (old.add(peer)) {

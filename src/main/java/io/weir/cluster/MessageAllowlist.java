@@ -18,18 +18,17 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * The classes that messages between nodes may contain, each identified by a number. scalecube's classes serialize
- * themselves field by field and create their fields through this list, so no class is ever loaded by a name from a
- * message.
+ * The classes that messages between nodes may contain. A message identifies each class by its number in this list, also
+ * for the nested fields of scalecube's objects. A message can therefore never make a node load a class by name.
  */
 final class MessageAllowlist {
 
-    /** The qualifier of Weir's own gossip. */
+    /** The qualifier (scalecube's message type name) of gossip that Weir itself sends. */
     static final String GOSSIP = "weir/gossip";
 
     private static final String PACKAGE = "io.scalecube.cluster.";
 
-    /** The {@link Externalizable} classes. Their order is part of the protocol. */
+    /** The allowed {@link Externalizable} classes. Do not reorder them, because messages refer to them by position. */
     private static final List<Class<?>> OWN_FORM = List.of(
             Message.class,
             Member.class,
@@ -43,7 +42,7 @@ final class MessageAllowlist {
 
     private static final List<Class<?>> ENUMS = List.of(MemberStatus.class, hidden("fdetector.PingData$AckType"));
 
-    /** The class of a message's content, by the message's qualifier. */
+    /** The class that a message's content must have, by the message's type name (qualifier). */
     private static final Map<String, Class<?>> CONTENT = Map.of(
             FailureDetectorImpl.PING,
             hidden("fdetector.PingData"),
@@ -79,7 +78,7 @@ final class MessageAllowlist {
     private static final List<Constructor<?>> CONSTRUCTORS =
             OWN_FORM.stream().<Constructor<?>>map(MessageAllowlist::constructor).toList();
 
-    /** A member's state in a message. Of two states, the one with the higher incarnation is newer. */
+    /** A member's status, as found in a message. A higher incarnation number means a newer status. */
     record Sighting(Member member, MemberStatus status, int incarnation) {}
 
     private MessageAllowlist() {}
@@ -112,7 +111,7 @@ final class MessageAllowlist {
         return method;
     }
 
-    /** The member state in a membership record; empty for any other object. */
+    /** Extracts the member's status from a scalecube membership record. Returns empty for any other object. */
     static Optional<Sighting> sighting(Object value) {
         if (value.getClass() != RECORD) {
             return Optional.empty();
@@ -123,7 +122,6 @@ final class MessageAllowlist {
                         INCARNATION.invoke(value))));
     }
 
-    /** The number of the object's class; empty if the class is not on the allowlist. */
     static Optional<Integer> number(Object value) {
         return Optional.ofNullable(NUMBERS.get(value.getClass()));
     }
@@ -157,14 +155,14 @@ final class MessageAllowlist {
         return type == Message.class || type == PING_DATA && nth >= 2;
     }
 
-    /** Whether every int in this type is an element count. */
+    /** Whether every int that this class serializes is an element count, and can be checked as such. */
     static boolean intsAreCounts(Class<?> type) {
         return type != RECORD;
     }
 
     /**
-     * Checks that a message's qualifier (its type name) matches the class of its content and of the enclosing object. A
-     * mismatch would crash scalecube's thread.
+     * Checks that a message's type name (qualifier) matches the class of its content, and that this type may appear in
+     * the enclosing object. A mismatch would crash scalecube's thread.
      */
     static void requireValid(Message message, Class<?> enclosing) {
         String name = String.valueOf(message.qualifier());

@@ -11,8 +11,8 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The addresses where peers are expected: the seeds and the addresses of former peers. They are retried in round robin,
- * indefinitely.
+ * The addresses at which this node looks for peers: the seeds, and the addresses of former peers. The addresses are
+ * retried indefinitely, in round-robin order.
  */
 final class MissingPeers {
 
@@ -38,20 +38,20 @@ final class MissingPeers {
         forgottenSeeds.retainAll(seeds);
     }
 
-    /** The seeds that should answer, which excludes this node and forgotten seeds. */
+    /** Returns the seeds that should answer: all except this node and nodes that an operator has removed. */
     synchronized List<PeerAddress> seeds() {
         return seeds.stream()
                 .filter(address -> !address.equals(self) && !forgottenSeeds.contains(address))
                 .toList();
     }
 
-    /** Stops expecting a peer at these addresses. Seeds are still tried, so that a replacement is found. */
+    /** Forgets the addresses of a removed peer. Seed addresses are still contacted, to find a replacement node. */
     synchronized void forget(Predicate<PeerAddress> isOfPeer) {
         met.removeIf(isOfPeer);
         seeds.stream().filter(isOfPeer).forEach(forgottenSeeds::add);
     }
 
-    /** Expects an answer from forgotten seeds again, because a peer now uses their addresses. */
+    /** Reverses {@link #forget} for the seed addresses at which a peer has appeared again. */
     synchronized void expect(Predicate<PeerAddress> isOfPeer) {
         forgottenSeeds.removeIf(isOfPeer);
     }
@@ -66,7 +66,6 @@ final class MissingPeers {
         }
     }
 
-    /** The next addresses to try. */
     synchronized List<PeerAddress> next(Predicate<PeerAddress> isPresent) {
         List<PeerAddress> missing = new ArrayList<>(seeds);
         missing.addAll(met);

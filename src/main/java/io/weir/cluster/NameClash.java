@@ -14,15 +14,18 @@ final class NameClash {
 
     private static final Logger LOG = LoggerFactory.getLogger(NameClash.class);
 
-    /** Start times this close count as equal, because network delay distorts a peer's age. The lower boot id wins. */
+    /**
+     * Start times that differ by less than this count as equal, because network delay distorts the age that a peer
+     * reports. In that case, the node with the lower boot id stays in the cluster.
+     */
     private static final Duration SIMULTANEOUS = Duration.ofSeconds(5);
 
-    /** Rate-limits the warning, because the other node reconnects every second. */
+    /** Rate-limits the warning about a duplicate name, because the duplicate node reconnects every second. */
     private final LogPause warnings = new LogPause(Duration.ofMinutes(1), System::nanoTime);
 
     private volatile Optional<PeerAddress> older = Optional.empty();
 
-    /** Whether this node must leave the cluster. Returns true only the first time. */
+    /** Returns true, only once, if this node must leave the cluster because an older node has the same name. */
     synchronized boolean mustLeave(Identity self, Identity other) {
         Duration lead = other.age().minus(self.age());
         boolean isOtherOlder = lead.abs().compareTo(SIMULTANEOUS) > 0

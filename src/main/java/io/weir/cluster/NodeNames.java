@@ -11,14 +11,14 @@ import java.util.Optional;
 import java.util.SequencedMap;
 
 /**
- * The display names of nodes. A node with a generated id is shown by its host name, which it sends in each handshake.
- * Other nodes are shown by their id: either an operator chose it, or their version sends no host name.
+ * Provides the display names of nodes. A node with a generated id is shown by the host name from its handshake. A node
+ * is shown by its id if an operator chose that id, or if the node is too old to send a host name.
  */
 public final class NodeNames {
 
     private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname");
 
-    /** The number of host names to remember, far more than the current and former members that are listed. */
+    /** The number of host names to remember. This is far more than the member list ever contains. */
     private static final int REMEMBERED = 1024;
 
     private final SequencedMap<NodeId, String> hosts = new LinkedHashMap<>();
@@ -40,7 +40,7 @@ public final class NodeNames {
         }
     }
 
-    /** A node's display name, followed by its id if another listed node has the same name. */
+    /** Returns a node's display name. The node's id is appended if another listed node has the same name. */
     synchronized String of(NodeId node, Collection<NodeId> listed) {
         String name = hosts.get(node);
         if (name == null) {

@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Chooses the addresses at which missing peers are contacted, and warns if no seed answers. */
+/** Chooses the addresses at which to look for unreachable peers, and logs a warning if no seed answers. */
 final class PeerSearch {
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerSearch.class);
@@ -36,12 +36,12 @@ final class PeerSearch {
         missing.expect(there -> aliases.lastOwner(there).equals(peer));
     }
 
-    /** Stops expecting a peer at its address and at its aliases. */
+    /** Forgets the address of a removed peer, and all aliases of that address. */
     void forget(PeerAddress peer) {
         missing.forget(there -> aliases.lastOwner(there).equals(peer));
     }
 
-    /** Updates the isolation alarm, and returns the next addresses to try. */
+    /** Logs a warning if this node has had no peers for too long, and returns the next addresses to contact. */
     List<PeerAddress> next(boolean hasPeers, Links links) {
         IsolationAlarm.Change change =
                 isolation.update(!hasPeers && !missing.seeds().isEmpty(), System.nanoTime());
@@ -53,7 +53,6 @@ final class PeerSearch {
         return missing.next(there -> aliases.leadsToMember(there, System.nanoTime()));
     }
 
-    /** See {@link Membership#alone}. */
     Optional<String> alone(Links links) {
         return Optional.of(missing.seeds().stream()
                         .map(seed -> seed + " ("

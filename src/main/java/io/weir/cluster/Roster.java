@@ -23,8 +23,8 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The state of the other nodes by name, from the events of their processes. A name belongs to one process at a time.
- * Time is an argument, in nanoseconds of a monotonic clock.
+ * Tracks the membership state of each peer by node name. Only one process at a time may use a name.
+ * Callers pass in the current time, in nanoseconds of a monotonic clock.
  *
  * <pre>
  * state                event                         next       result
@@ -45,7 +45,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class Roster {
 
-    /** The number of dead and departed nodes that are still listed for operators. */
+    /** The maximum number of dead or departed nodes that remain in the member list that operators see. */
     static final int GONE = 64;
 
     static final long REJOIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -54,7 +54,6 @@ final class Roster {
     private final Map<NodeId, Instance> holders = new TreeMap<>();
     private final Map<UUID, Instance> waiting = new LinkedHashMap<>();
 
-    /** One process of a node. */
     private static final class Instance {
         private final NodeId node;
         private final UUID boot;
@@ -84,7 +83,7 @@ final class Roster {
 
     List<MembershipEvent> added(NodeId node, UUID boot, PeerAddress address, long now) {
         if (node.equals(self)) {
-            return List.of(); // a name clash is detected when the two nodes connect
+            return List.of(); // a duplicate of this node's name is handled in the handshake
         }
         Instance next = new Instance(node, boot, address, now);
         Instance holder = holders.get(node);
@@ -122,7 +121,7 @@ final class Roster {
                 .ifPresent(start -> start.hasSuccessor = !start.boot.equals(boot));
     }
 
-    /** Declares a restarted node dead if its new process has not joined in time. Called regularly. */
+    /** Declares a node dead if it has restarted but its new process has not joined in time. Called regularly. */
     List<MembershipEvent> expire(long now) {
         List<MembershipEvent> events = new ArrayList<>();
         for (Instance start : List.copyOf(holders.values())) {
@@ -158,7 +157,7 @@ final class Roster {
                 .findFirst();
     }
 
-    /** Removes a node that is dead or has left, and returns its address. Empty for a member or an unknown node. */
+    /** Removes a node that has died or left, and returns its address. Returns empty for a live or unknown node. */
     synchronized Optional<PeerAddress> forget(NodeId node) {
         Optional<Instance> gone = Optional.ofNullable(holders.get(node)).filter(start -> !start.state.isPresent());
         gone.ifPresent(_ -> holders.remove(node));
@@ -173,7 +172,7 @@ final class Roster {
         gone.stream().limit(Math.max(0, gone.size() - GONE)).forEach(start -> holders.remove(start.node));
     }
 
-    /** Applies a member's state that scalecube has reported. */
+    /** Applies a member's status (alive or suspect) that was found in a scalecube message. */
     List<MembershipEvent> seen(MessageAllowlist.Sighting sighting, long now) {
         UUID boot;
         try {
@@ -188,7 +187,7 @@ final class Roster {
         };
     }
 
-    /** @param incarnation the member's own counter, which it increments to refute a suspicion */
+    /** @param incarnation SWIM's incarnation number, which a member increments to prove that it is alive */
     List<MembershipEvent> suspect(UUID boot, int incarnation, long now) {
         return holder(boot)
                 .filter(start -> start.state == State.ALIVE && incarnation >= start.incarnation)
@@ -220,14 +219,13 @@ final class Roster {
                 .findFirst();
     }
 
-    /** The node's address; empty if it is not a member. */
     synchronized Optional<PeerAddress> address(NodeId node) {
         return Optional.ofNullable(holders.get(node))
                 .filter(start -> start.state.isPresent())
                 .map(start -> start.address);
     }
 
-    /** Whether another live node holds the name. A restarted process at the same address may reuse it at once. */
+    /** Whether a live node at another address already uses this name. A restart at the same address is allowed. */
     synchronized boolean isTaken(NodeId node, UUID boot, PeerAddress address) {
         return Optional.ofNullable(holders.get(node))
                 .filter(start -> start.state.isPresent() && !start.boot.equals(boot) && !start.address.equals(address))
@@ -235,8 +233,8 @@ final class Roster {
     }
 
     /**
-     * Decides whether the right node answered at a dialed address. At a member's address, that must be the member or a
-     * node that now advertises the address. At any other address, such as a seed's name or a VIP, any node may answer.
+     * Decides whether the right node answered at a dialed address. If the address belongs to a member, only that member
+     * or a node that advertises the address may answer. At any other address, such as a VIP, any node may answer.
      *
      * @param own the address that the answering node advertises
      */
@@ -251,13 +249,11 @@ final class Roster {
         return known.equals(Optional.of(own)) ? Answer.MEMBER_ELSEWHERE : Answer.WANTED;
     }
 
-    /** Whether a member has this address. */
     synchronized boolean isPresent(PeerAddress address) {
         return holders.values().stream().anyMatch(start -> start.state.isPresent() && start.address.equals(address))
                 || waiting.values().stream().anyMatch(start -> start.address.equals(address));
     }
 
-    /** All nodes, sorted by name. */
     synchronized List<Member> view(long now) {
         return holders.values().stream()
                 .map(start -> new Member(

@@ -37,8 +37,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects the {@link FactExchange} to the engine and the membership, and gives it clocks, a thread and a lock. It is
- * created before the engine, which sends its decisions here, and is inactive until {@link #start}.
+ * Runs the {@link FactExchange}, which shares the health, circuit and drain state of targets with peers. This class
+ * connects it to the engine and the network, and provides its thread and lock. Nothing is sent until {@link #start}.
  */
 public final class SharedFacts implements Outbox, AutoCloseable {
 
@@ -65,7 +65,6 @@ public final class SharedFacts implements Outbox, AutoCloseable {
                 readClock());
     }
 
-    /** Sends frames through the membership's links and gossip. Sends nothing before {@link #start}. */
     private final class MembershipNetwork implements FactNetwork {
         @Override
         public void gossip(byte[] frame) {
@@ -82,12 +81,11 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         return membership.map(peers -> peers.nameOf(node)).orElse(node.name());
     }
 
-    /** See {@link FactExchange#restore}. */
     public void restore(Map<FactKey, SharedFact> stored, Conditions restored, Set<NodeId> draining) {
         runLocked(() -> exchange.restore(stored, restored, draining, readClock()));
     }
 
-    /** The facts that must outlive this process. */
+    /** Returns the shared target state that must be saved across a restart. */
     public Map<FactKey, SharedFact> lasting() {
         return locked(exchange::lasting);
     }
@@ -107,7 +105,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
     }
 
     /**
-     * Starts exchanging facts with the members, and passes them to the engine.
+     * Starts exchanging target state with the peers, and passing the received state to the engine.
      *
      * @param own this node's health checks
      */
@@ -157,12 +155,12 @@ public final class SharedFacts implements Outbox, AutoCloseable {
             case MembershipEvent.Left left -> runLocked(() -> exchange.left(left.node(), readClock()));
             case MembershipEvent.Died died -> runLocked(() -> exchange.died(died.node(), readClock()));
             case MembershipEvent.Suspected _, MembershipEvent.Recovered _, MembershipEvent.NameTaken _ -> {
-                // The node may be alive, so its facts stay valid.
+                // A suspected node may still be alive, so the target state that it reported stays valid.
             }
         }
     }
 
-    /** Compares the current members with the known ones, after membership events were lost. */
+    /** Resynchronizes the set of peers with the member list, after membership events were lost. */
     private void reconcile(Membership peers) {
         Set<NodeId> present = new HashSet<>(peers.present());
         present.remove(peers.self());
@@ -187,7 +185,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         runLocked(() -> exchange.configured(targets, readClock()));
     }
 
-    /** Logs exceptions, so that they do not end the caller's loop. */
+    /** Runs a step under the lock. Exceptions are logged, so that they do not end the caller's loop. */
     private void runLocked(Runnable step) {
         try {
             locked(() -> {
@@ -221,15 +219,15 @@ public final class SharedFacts implements Outbox, AutoCloseable {
     }
 
     /**
-     * Shares an operator's decision, which overrides all facts, including this node's.
+     * Sends an operator's decision about a target to all nodes, where it overrides the current state.
      *
-     * @return false if this kind is not shared, or if the target is not configured here and the store is full
+     * @return false if this kind of state is not shared, or if the store has no space for an unconfigured target
      */
     public boolean broadcast(Decision decision) {
         return locked(() -> exchange.broadcast(decision, readClock()));
     }
 
-    /** @param held tests whether this node has replicated flows of a peer that are still unclaimed */
+    /** Sets the test for whether a peer has replicated flows here that no live node has taken over yet. */
     public void unclaimedFlows(Predicate<NodeId> held) {
         runLocked(() -> exchange.drains().unclaimedFlows(held));
     }
@@ -239,27 +237,27 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         runLocked(() -> exchange.checks(all, readClock()));
     }
 
-    /** Changes which kinds of facts are shared. See {@link FactExchange#share}. */
+    /** Changes which kinds of target state (health, circuits, drains) are shared with the peers. */
     public void share(Sync sync) {
         runLocked(() -> exchange.share(sync, conditions, readClock()));
     }
 
-    /** Compares digests with all peers now. The comparison is complete when {@link #undrawn} is empty. */
+    /** Starts to synchronize target state with all peers. This is finished when {@link #undrawn} is empty. */
     public void exchangeWithAll() {
         runLocked(() -> exchange.exchangeWithAll(readClock()));
     }
 
-    /** See {@link FactExchange#isReady}. */
+    /** Whether the initial synchronization of target state with the peers has finished. */
     public boolean isReady() {
         return locked(exchange::isReady);
     }
 
-    /** The peers whose facts have not been fetched since they came up, or since {@link #exchangeWithAll}. */
+    /** Returns the peers that this node has not synchronized with since they joined or {@link #exchangeWithAll} ran. */
     public Set<NodeId> undrawn() {
         return locked(exchange::undrawn);
     }
 
-    /** All facts, including those about targets that are not configured here. */
+    /** Returns all shared target state, including that of targets that only other nodes have configured. */
     public Map<FactKey, SharedFact> facts() {
         return locked(exchange::facts);
     }
@@ -269,7 +267,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
                 .withGossipLost(membership.map(Membership::lostGossip).orElse(0L));
     }
 
-    /** Stops the exchange. The engine keeps the facts that it has. */
+    /** Stops exchanging target state with the peers. The engine keeps the state that it has already received. */
     @Override
     public void close() {
         closed = true;

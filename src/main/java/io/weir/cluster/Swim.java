@@ -27,14 +27,14 @@ import org.slf4j.LoggerFactory;
  * :ping-interval-ms    interval of the failure detector
  * :ping-timeout-ms     timeout of one ping; if it equals the interval, there are no indirect pings
  * :ping-req-count      number of nodes that are asked for an indirect ping
- * :suspicion-mult      a suspected node is dead after this many intervals, times the number of bits of the cluster's
+ * :suspicion-mult      a suspected node is dead after this many ping intervals, times the bit length of the cluster
  *                      size (2 bits for 2 and 3 nodes, 3 for 4 to 7)
- * :gossip-interval-ms  interval of gossip rounds; each gossip is repeated in 3 rounds for each of these bits
- * :gossip-fanout       number of nodes that get each gossip in a round
+ * :gossip-interval-ms  interval of gossip rounds; a message is repeated in 3 rounds per bit of the cluster size
+ * :gossip-fanout       number of nodes that receive a message in each round
  * </pre>
  *
- * <p>The member table is sent to one node a second, regardless of {@code :push-pull-interval-ms}: that setting is for
- * facts. The table is small, and it is how joining and returning nodes are found.
+ * <p>The small member table is sent to one node every second, so that joining and returning nodes are found quickly.
+ * {@code :push-pull-interval-ms} does not change this interval.
  */
 final class Swim implements AutoCloseable {
 
@@ -51,7 +51,7 @@ final class Swim implements AutoCloseable {
     private final Duration leaveTimeout;
     private volatile boolean ready;
 
-    /** Receives scalecube's events. Called by the thread that also answers pings, so it must not block. */
+    /** Receives scalecube's events. The methods must not block, because their thread also answers pings. */
     interface Listener {
         void added(NodeId node, UUID boot, PeerAddress address);
 
@@ -121,7 +121,7 @@ final class Swim implements AutoCloseable {
         }
     }
 
-    /** The host's name for the error message, because Java's exception does not provide it. */
+    /** Formats the host name for an error message, because UnknownHostException does not provide the name. */
     private static String ownName() {
         return NodeNames.ofThisHost().map(name -> ", " + name + ",").orElse("");
     }
@@ -133,7 +133,7 @@ final class Swim implements AutoCloseable {
 
     void gossip(byte[] content) {
         if (!ready) {
-            return; // there are no known members yet
+            return; // gossip is dropped until scalecube has started
         }
         cluster.spreadGossip(Message.withData(content)
                         .qualifier(MessageAllowlist.GOSSIP)
@@ -141,7 +141,7 @@ final class Swim implements AutoCloseable {
                 .subscribe(_ -> {}, failed -> LOG.debug("cluster: cannot send gossip", failed));
     }
 
-    /** Announces that this node is leaving, and stops. */
+    /** Tells the peers that this node is leaving the cluster, and shuts scalecube down. */
     @Override
     public void close() {
         ready = false;
@@ -188,7 +188,8 @@ final class Swim implements AutoCloseable {
                     case LEAVING -> listener.leaves(boot);
                     case REMOVED -> listener.removed(boot);
                     case UPDATED -> {
-                        // A node's name never changes.
+                        // Metadata updates are ignored, because the only metadata is the node's name, which never
+                        // changes.
                     }
                 }
             } catch (IllegalArgumentException malformed) {

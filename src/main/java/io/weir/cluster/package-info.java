@@ -1,6 +1,6 @@
 /**
- * Cluster membership, and the exchange of data with the members. Owns the adapter that runs scalecube's membership and
- * gossip over the encrypted connections of {@link io.weir.cluster.link}. Uses the model, the policies, the engine and
- * the interfaces of flow replication.
+ * Cluster membership, and the exchange of data between members. This package runs the membership and gossip protocols
+ * of the scalecube library over the encrypted connections of {@link io.weir.cluster.link}. It depends on the model, the
+ * policies, the engine and the interfaces of flow replication.
  */
 package io.weir.cluster;

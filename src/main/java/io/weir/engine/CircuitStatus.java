@@ -7,10 +7,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state of a target's circuit breaker.
  *
- * @param errorRate the error rate from 0 to 1: of the window while closed, and of the trial while half-open
- * @param why the reason for opening; empty while closed
- * @param since when this state began, in milliseconds of the engine's clock; empty while closed
- * @param isHeld whether the operator opened the circuit. Then it stays open until the operator closes it
+ * @param errorRate the error rate from 0 to 1. It covers the sliding window while the circuit is closed, and the trial
+ *     connections while it is half-open
+ * @param why the reason why the circuit opened; empty while it is closed
+ * @param since when this state began, in milliseconds of the engine's clock; empty while the circuit is closed
+ * @param isHeld whether the operator opened the circuit, which then stays open until the operator closes it
  */
 public record CircuitStatus(State state, double errorRate, String why, OptionalLong since, boolean isHeld) {
 
@@ -20,7 +21,7 @@ public record CircuitStatus(State state, double errorRate, String why, OptionalL
         OPEN
     }
 
-    /** @param circuit the circuit, or null for a closed one without errors */
+    /** Returns the status of a circuit. Null stands for a closed circuit without errors. */
     public static CircuitStatus of(@Nullable Circuit circuit) {
         return switch (circuit) {
             case null -> new CircuitStatus(State.CLOSED, 0, "", OptionalLong.empty(), false);

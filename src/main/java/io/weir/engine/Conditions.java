@@ -17,7 +17,7 @@ import java.util.Optional;
  * @param circuits the circuit breakers. An absent circuit is closed and has no errors
  * @param drains the drains. A finished drain stays until the target is drained again or removed
  * @param backSince when each recovering target began to recover; absent once it has its full weight
- * @param balances always empty, because the data path compares connection counts itself
+ * @param balances unused and always empty, because the data path implements least connections itself
  * @param tallies the latest counters of each endpoint
  */
 public record Conditions(
@@ -29,7 +29,7 @@ public record Conditions(
         Map<GroupName, LeastConnections> balances,
         Map<Endpoint, Tally> tallies) {
 
-    /** No target has any condition. */
+    /** The state in which no target has a check result, an override, a circuit or a drain. */
     public static final Conditions NONE =
             new Conditions(Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Map.of());
 

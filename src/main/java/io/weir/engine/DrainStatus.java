@@ -38,7 +38,7 @@ public record DrainStatus(
         CANCELLED
     }
 
-    /** A cancelled copy of this status, for a drain that the engine no longer has. */
+    /** Returns a copy of this status in the state CANCELLED, to report a drain that the engine has discarded. */
     public DrainStatus cancelled(long now) {
         return new DrainStatus(
                 target, State.CANCELLED, since, OptionalLong.of(now), timeout, current, initial, uncounted);

@@ -5,14 +5,14 @@ import io.weir.model.SourceRoute;
 import java.util.Optional;
 
 /**
- * Identifies a group of targets in the configuration. For the default group, both optional parts are empty.
+ * Identifies a group of targets in the configuration. For a proxy's default group, both optional fields are empty.
  *
- * @param route the source, if the group belongs to a source route
+ * @param route the client prefix or host name, if the group belongs to a source route
  * @param serverName the server name, if the group belongs to an SNI route
  */
 public record GroupName(String proxy, Optional<SourceRoute.Source> route, Optional<String> serverName) {
 
-    /** The default group, or that of a source route. */
+    /** Identifies the group of a source route, or the proxy's default group if {@code route} is empty. */
     public GroupName(String proxy, Optional<SourceRoute.Source> route) {
         this(proxy, route, Optional.empty());
     }

@@ -14,17 +14,17 @@ import java.util.function.Function;
  */
 public record HealthStatus(HealthTrack.Status status, String error, long since, Optional<NodeId> seenBy) {
 
-    /** A result of this node's own checks. */
+    /** Creates a result that comes from this node's own health checks. */
     public HealthStatus(HealthTrack.Status status, String error, long since) {
         this(status, error, since, Optional.empty());
     }
 
-    /** The error, with the id of the peer that saw it. */
+    /** Returns the error message. If a peer ran the failed check, the peer's id is appended. */
     public String text() {
         return text(NodeId::name);
     }
 
-    /** @param names gives each node's display name */
+    /** Returns the error message. If a peer ran the failed check, its name from {@code names} is appended. */
     public String text(Function<NodeId, String> names) {
         return seenBy.filter(_ -> status == HealthTrack.Status.UNHEALTHY)
                 .map(node -> (error.isEmpty() ? "" : error + " ") + "(seen by " + names.apply(node) + ")")

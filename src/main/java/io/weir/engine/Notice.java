@@ -13,13 +13,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 
-/** A change of a target, a VIP or a node, for subscribers. */
+/** A notification to subscribers that the state of a target, a VIP or a node has changed. */
 public sealed interface Notice {
 
-    /** @param error the error of the last failed check; may be empty */
+    /** A target's health has changed. {@code error} is the error of the last failed check, and may be empty. */
     record HealthNotice(ProxyTarget target, HealthTrack.Status status, String error) implements Notice {}
 
-    /** @param healthy the operator's override; empty if the health checks apply again */
+    /** The operator has overridden a target's health or, if {@code healthy} is empty, removed the override. */
     record ForcedNotice(ProxyTarget target, Optional<Boolean> healthy) implements Notice {}
 
     record CircuitNotice(ProxyTarget target, CircuitStatus from, CircuitStatus to) implements Notice {}
@@ -45,20 +45,20 @@ public sealed interface Notice {
 
     enum MemberChange {
         JOIN,
-        /** The node restarted before it was suspected. */
+        /** The node restarted so quickly that it was never suspected of being down. */
         RESTART,
         /** The node does not answer. */
         SUSPECT,
-        /** The node answers again. */
+        /** A suspected node answers again. */
         RECOVER,
         /** The node shut down cleanly. */
         LEAVE,
         DEAD,
-        /** Another node has the same name and is kept out. */
+        /** The node cannot join, because a live member already has the same name. */
         NAME_TAKEN
     }
 
-    /** The notices for all targets whose conditions differ between two snapshots. */
+    /** Creates a notice for each change of a target's health, override, circuit or drain between two snapshots. */
     static List<Notice> between(Conditions before, Conditions after) {
         if (before == after) {
             return List.of();

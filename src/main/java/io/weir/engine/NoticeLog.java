@@ -8,15 +8,12 @@ import java.util.Locale;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Logs state changes of targets and VIPs, because operators check the log first. The resulting changes of weights are
- * not logged.
- */
+/** Logs state changes of targets and VIPs for operators. The resulting weight changes are not logged. */
 public final class NoticeLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(NoticeLog.class);
 
-    /** The queue size for notices: enough for all targets of a failed host. */
+    /** The size of the notice queue, large enough for one notice about each target of a failed host. */
     public static final int CAPACITY = 4096;
 
     private final Subscription<Notice> notices;
@@ -52,7 +49,7 @@ public final class NoticeLog {
         }
     }
 
-    /** @param text the log line; empty if nothing is logged */
+    /** A log line. An empty text means that nothing is logged. */
     record Line(boolean isBad, String text) {}
 
     static Line line(Notice notice) {
@@ -84,7 +81,7 @@ public final class NoticeLog {
                         "drain of target " + target + ": " + word(status.state()) + ", " + status.current() + " of "
                                 + Plural.of(status.initial(), "connection") + " left");
             }
-            case Notice.WeightsNotice _, Notice.MemberNotice _ -> new Line(false, ""); // the membership has its own log
+            case Notice.WeightsNotice _, Notice.MemberNotice _ -> new Line(false, ""); // MembershipLog logs members
             case Notice.VipNotice(var instance, var role, var was) ->
                 new Line(
                         role instanceof VipRole.Fault,

@@ -6,7 +6,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A command was refused because it contradicts the present state. Nothing has changed. The message is one line for the operator.
+ * Thrown when a command contradicts the current state. Nothing has changed. The message is one line that can be shown
+ * to the operator.
  */
 public final class RefusedException extends RuntimeException {
 
@@ -25,19 +26,16 @@ public final class RefusedException extends RuntimeException {
         DUPLICATE_ROUTE,
         /** Two proxies would match the same packets. */
         LISTENER_CONFLICT,
-        /** A group has weights or targets that would be invalid in a configuration file too. */
+        /** A group has invalid weights or targets, by the same rules as in a configuration file. */
         INVALID_GROUP,
-        /** A route that no client can match. */
+        /** No client could ever match the route. */
         INVALID_ROUTE,
-        /** The operation is not supported. */
         UNSUPPORTED,
-        /** A host name could not be resolved. */
         UNRESOLVED_NAME,
-        /** A table of the data path is full. */
+        /** A BPF map of the data path is full. */
         NO_ROOM,
         /** Too many commands are queued; try again later. */
         BUSY,
-        /** The engine has been closed. */
         CLOSED
     }
 
@@ -72,7 +70,7 @@ public final class RefusedException extends RuntimeException {
                 Optional.empty());
     }
 
-    /** Refuses a target that the given proxy does not have or, without a proxy, that no proxy has. */
+    /** Creates the exception for a target that is not configured in the given proxy or, if empty, in any proxy. */
     public static RefusedException unknownTarget(Optional<String> proxy, Endpoint target) {
         String message =
                 proxy.map(name -> "proxy '" + name + "' has no target ").orElse("no proxy has the target ") + target;
@@ -89,7 +87,7 @@ public final class RefusedException extends RuntimeException {
         return target;
     }
 
-    /** @param hosts at least one unresolved host name, each with a message for the operator */
+    /** Creates the exception for host names that do not resolve. The non-empty map has a message for each name. */
     public static RefusedException unresolved(Map<String, String> hosts) {
         return new RefusedException(
                 Reason.UNRESOLVED_NAME,

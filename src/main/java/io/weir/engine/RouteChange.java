@@ -3,8 +3,8 @@ package io.weir.engine;
 import io.weir.model.Group;
 
 /**
- * A route was added, replaced or removed, alone or with its proxy. This is not a {@link Notice}, because a new kind of
- * notice would break exhaustive switches in existing programs.
+ * Reports that a route was added, replaced or removed, possibly together with its proxy. This is not a {@link Notice},
+ * because a new subtype of that sealed interface would break exhaustive switches in existing programs.
  *
  * @param route the server name of an SNI route, or the source of a source route
  * @param group the route's targets; for a removed route, its last targets

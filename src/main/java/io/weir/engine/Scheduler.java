@@ -27,7 +27,6 @@ public final class Scheduler implements AutoCloseable {
     /** The pause after a failure, so that a failing loop does not use a whole processor. */
     private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
-    /** One run of a task. */
     public interface Task {
         void run() throws InterruptedException;
     }
@@ -36,12 +35,12 @@ public final class Scheduler implements AutoCloseable {
 
     private final List<Job> jobs = new ArrayList<>();
 
-    /** Runs a task now, and again {@code delay} after each run. It is never interrupted, so it may write files. */
+    /** Runs a task now, and again {@code delay} after each run. The task is never interrupted, so file I/O is safe. */
     public Scheduler every(String name, Duration delay, Runnable task) {
         return add(name, delay, task::run, false);
     }
 
-    /** Repeats a task that waits for its own input. {@link #close} interrupts it. */
+    /** Runs a blocking task over and over, without a delay. {@link #close} interrupts the task. */
     public Scheduler loop(String name, Task task) {
         return add(name, Duration.ofNanos(1), task, true);
     }
@@ -71,13 +70,13 @@ public final class Scheduler implements AutoCloseable {
             }
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
-        } catch (Error fatal) { // log it, because the executor would end the task silently
+        } catch (Error fatal) { // the executor would swallow the error without logging it
             LOG.error("background task {} has stopped", name, fatal);
             throw fatal;
         }
     }
 
-    /** Stops all tasks and waits for those that are running, so that the caller can close what they use. */
+    /** Stops all tasks and waits for running ones, so that the caller can then close the resources that they use. */
     @Override
     public synchronized void close() {
         jobs.forEach(job -> job.runs().cancel(job.isInterruptible()));

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * @param synchronised whether the whole configuration is installed in the data path
  * @param settings the global settings; empty before the first configuration
  * @param proxies the proxies in configuration order
- * @param hooks the interfaces, sorted by name
+ * @param hooks the attachment status of each network interface, sorted by name
  * @param targets the endpoints by their index in the data path, including removed targets that still have connections
  * @param proxyNames the proxies' names by their number in the data path
  * @param conditions the runtime state of the targets
@@ -60,7 +60,7 @@ public record Snapshot(
             0,
             0);
 
-    /** Why the data path is not attached to a listener's interface. Empty if it is attached to all. */
+    /** Explains why the data path is not attached to an interface with a listener. Empty if there is no problem. */
     public Optional<String> unattached() {
         return hooks.stream()
                 .filter(hook -> hook.purposes().contains(Purpose.LISTEN)
@@ -80,7 +80,6 @@ public record Snapshot(
             List<RouteStatus> routes,
             List<SniRouteStatus> sniRoutes) {
 
-        /** The status of a proxy without SNI routes. */
         public ProxyStatus(Proxy proxy, int number, List<TargetStatus> targets, List<RouteStatus> routes) {
             this(proxy, number, targets, routes, List.of());
         }
@@ -99,7 +98,7 @@ public record Snapshot(
             return groups().flatMap(List::stream);
         }
 
-        /** The targets of each group: the default group, the source routes, the SNI routes. */
+        /** Returns one list of targets per group: first the default group, then source routes, then SNI routes. */
         public Stream<List<TargetStatus>> groups() {
             return Stream.concat(
                     Stream.of(targets),
@@ -108,16 +107,14 @@ public record Snapshot(
                             sniRoutes.stream().map(SniRouteStatus::targets)));
         }
 
-        /** The distinct endpoints of all targets. */
         public Stream<Endpoint> endpoints() {
             return allTargets().flatMap(target -> target.endpoint().stream()).distinct();
         }
     }
 
-    /** @param prefixes the route's prefixes; several if its source is a host name with several addresses */
+    /** A source route with its targets. A route for a host name has one prefix for each of the name's addresses. */
     public record RouteStatus(SourceRoute route, List<Cidr> prefixes, List<TargetStatus> targets) {}
 
-    /** An SNI route with the current weights of its targets. */
     public record SniRouteStatus(SniRoute route, List<TargetStatus> targets) {}
 
     /**
@@ -147,7 +144,7 @@ public record Snapshot(
         OPERATOR
     }
 
-    /** Whether the given list has the very same proxy objects. Snapshots that differ only in counters share them. */
+    /** Whether the list has the same proxy instances as this snapshot, as it does if only counters have changed. */
     public boolean hasProxiesOf(List<ProxyStatus> others) {
         if (proxies.size() != others.size()) {
             return false;
@@ -167,7 +164,7 @@ public record Snapshot(
     }
 
     /**
-     * Finds targets by an address without a port, a host name, or a configured target name.
+     * Finds the targets that match a name, which may be an IP address, a host name or a target's configured name.
      *
      * @param proxy the proxy to search; empty for all
      */

@@ -1,7 +1,7 @@
 package io.weir.engine;
 
 /**
- * The counters of a target since it got its index in the data path.
+ * The counters of a target since it was added to the data path.
  *
  * @param active open connections
  * @param syns TCP connections sent to the target

@@ -3,32 +3,30 @@ package io.weir.flow;
 import java.time.Duration;
 import java.util.BitSet;
 
-/** The buckets that a peer must resend, grouped by reason. Each reason has its own retry rule. */
+/** Tracks which hash buckets of a peer's flows must be requested again. Each reason has its own retry rule. */
 final class BucketRequests {
 
-    /** Buckets in which this node's copy differs from the peer's flows. */
+    /** The hash buckets in which this node's copy of the peer's flows is wrong or incomplete. */
     private final BitSet wanted = new BitSet();
 
-    /** Buckets with a flow whose target is not configured here. */
+    /** The hash buckets that contain a flow whose target is not configured on this node. */
     private final BitSet unknown = new BitSet();
 
-    /**
-     * Buckets with a flow that did not fit into the shadow table. They are retried later, when other flows have ended.
-     */
+    /** The hash buckets with a flow that did not fit into the replica table. They are retried once it has space. */
     private final Backoff refused = new Backoff(Duration.ofSeconds(10));
 
     /**
-     * Buckets with a flow that both nodes forward. A node gives such a flow up after two idle seconds, so the retry
-     * interval is slightly longer than that.
+     * The hash buckets that contain a flow which both this node and the peer forward. The retry interval is slightly
+     * longer than the two idle seconds after which one of the nodes gives up such a flow.
      */
     private final Backoff contested = new Backoff(Duration.ofMillis(2_500));
 
-    /** The buckets of the same contested flows in this node's own index, which uses a different hash secret. */
+    /** This node's own hash buckets for the flows that both nodes forward. Each node hashes flows differently. */
     private BitSet contestedHere = new BitSet();
 
     /**
-     * The retry timer for failing requests. The interval doubles if the same buckets fail again, and new buckets reset
-     * it.
+     * A retry timer for requesting hash buckets. The interval doubles each time the same buckets fail again, and is
+     * reset when a different bucket fails.
      */
     private static final class Backoff {
 
@@ -87,13 +85,13 @@ final class BucketRequests {
         refused.add(fingerprint, now);
     }
 
-    /** @param ownBucket the flow's bucket in this node's own index */
+    /** Records that both nodes forward a flow. {@code ownBucket} is the flow's hash bucket on this node. */
     void contested(long fingerprint, int ownBucket, long now) {
         contested.add(fingerprint, now);
         contestedHere.set(ownBucket);
     }
 
-    /** Whether any of the peer's flows is missing here or has an unknown target. */
+    /** Whether any of the peer's flows is missing on this node, or has a target that is not configured here. */
     boolean lacksFlows() {
         return !wanted.isEmpty() || !unknown.isEmpty() || !refused.buckets.isEmpty();
     }
@@ -103,7 +101,7 @@ final class BucketRequests {
         unknown.clear();
     }
 
-    /** Clears the requests for buckets that the peer is now sending. A bucket that fails again is requested anew. */
+    /** Clears the pending requests for the hash buckets that the peer has started to resend. */
     void granted(BitSet buckets) {
         wanted.andNot(buckets);
         unknown.andNot(buckets);
@@ -111,7 +109,7 @@ final class BucketRequests {
         contested.granted(buckets);
     }
 
-    /** @param room whether the shadow table has free space again */
+    /** Returns the hash buckets to request now. {@code room} says whether the replica table has free space. */
     BitSet due(long now, boolean room) {
         BitSet due = (BitSet) wanted.clone();
         if (room && refused.isDue(now)) {
@@ -123,7 +121,7 @@ final class BucketRequests {
         return due;
     }
 
-    /** Returns the buckets of this node's contested flows if their retry is due, and clears them. */
+    /** If a retry is due, returns and clears this node's hash buckets with flows that both nodes forward. */
     BitSet settle(long now) {
         BitSet buckets = new BitSet();
         if (contested.isDue(now)) {

@@ -15,10 +15,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Reads the body that {@link ChangesWriter} writes. */
+/** Parses the list of opened and closed flows that {@link ChangesWriter} writes. */
 final class ChangesReader {
 
-    /** A proxy's name as the configuration allows it; empty if the proxy was removed. */
+    /** Matches a valid proxy name, or the empty name that is sent for flows of a removed proxy. */
     private static final Pattern PROXY = Pattern.compile("[A-Za-z0-9._-]{0,64}");
 
     private ChangesReader() {}

@@ -11,14 +11,14 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Collects opened and closed flows for one frame. Listeners and targets are written once; each flow refers to them by
- * index.
+ * Collects opened and closed flows for one frame. Listeners and targets are written once, and each flow refers to them
+ * by index. The sizes in parentheses are in bytes.
  *
  * <pre>
- * listeners (2), then each: bits (1; 1: UDP, 2: IPv6), address (4 or 16), port (2), length of the proxy's name (1), the name
- * targets (2), then each: bits (1; 2: IPv6), address (4 or 16), port (2), length of the zone's name (1), the name
- * flows (2), then each: bits (1; 1: closed, 2: spliced, 4: translated, 8: direct return, 16: through a tunnel,
- *         32: with close flags),
+ * listeners (2), then each: flags (1; 1 = UDP, 2 = IPv6), address (4 or 16), port (2), proxy name length (1), name
+ * targets (2), then each: flags (1; 2 = IPv6), address (4 or 16), port (2), zone name length (1), name
+ * flows (2), then each: flags (1; 1 = closed, 2 = spliced, 4 = translated, 8 = direct return, 16 = tunnel,
+ *         32 = with close flags),
  *         listener (2), target (2), client's address (4 or 16), port (2),
  *         age (4) and idle time (4) in milliseconds; if spliced, offset (4) and scales (1); if translated,
  *         the source address (4 or 16) and port (2); through a tunnel, the port of GUE or 0 (2); with close flags,
@@ -36,7 +36,7 @@ final class ChangesWriter {
     static final int TUNNEL = 16;
     static final int CLOSE_FLAGS = 32;
 
-    /** The maximum frame size that links of all versions accept. A peer applies such a frame in about 10 ms. */
+    /** The maximum frame size, which all versions accept. A peer needs about 10 ms to apply a full frame. */
     static final int LIMIT = PeerLink.MAX_FRAME;
 
     private static final int MAX_FLOWS = 65_535;
@@ -58,7 +58,7 @@ final class ChangesWriter {
     /** The fields that all flows of a listener share. */
     record Listener(Protocol protocol, Flow.Peer vip, String proxy) {
 
-        // Explicit, because a record's generated methods are slow without the C2 compiler, and run for every flow.
+        // Written out for speed: this runs for every flow, and generated record methods are slow without the C2 JIT.
         @Override
         public boolean equals(Object other) {
             return other instanceof Listener that
@@ -81,7 +81,7 @@ final class ChangesWriter {
         return FlowFrameWriter.HEAD + 6 + listenerBytes.position() + targetBytes.position() + flowBytes.position();
     }
 
-    /** Adds a flow. Returns false if the frame is full; then finish the frame and add the flow to the next one. */
+    /** Adds a flow. Returns false if the frame is full, in which case the caller must start a new frame. */
     boolean add(boolean open, FlowRecord flow) {
         // 512 bytes are more than any flow needs, including its listener and its target.
         if (bytes() > LIMIT - 512 || flows == MAX_FLOWS) {

@@ -4,8 +4,7 @@ package io.weir.flow;
 /**
  * The FINs and RSTs seen on a TCP connection.
  *
- * @param bits the constants of this class. They have the same values in frames and in the data path's {@code enum
- *     flow_flag}
+ * @param bits a combination of this class's constants, which have the same values as in {@code enum flow_flag}
  */
 public record CloseFlags(int bits) {
 
@@ -15,18 +14,18 @@ public record CloseFlags(int bits) {
     /** Either end has sent an RST. */
     public static final int RESET = 4;
 
-    /** An operator or {@code :on-unhealthy :reset} has ended the connection. Sent only with the flow's close event. */
+    /** An operator or {@code :on-unhealthy :reset} has killed the connection. Only close events carry this flag. */
     public static final int DELETED = 8;
 
-    /** The target has sent an RST, or has acknowledged the client's FIN after its own. */
+    /** The target has sent an RST, or has sent a FIN and then acknowledged the client's FIN. */
     public static final int CLOSED_BY_TARGET = 16;
 
     static final int ALL = CLIENT_FIN | TARGET_FIN | RESET | DELETED | CLOSED_BY_TARGET;
 
-    /** An open connection, or a UDP flow. */
+    /** No FIN or RST has been seen. This is always the value for UDP flows. */
     public static final CloseFlags NONE = new CloseFlags(0);
 
-    /** Extracts the close flags from the flags of a flow record. */
+    /** Extracts the FIN and RST bits from the flags of a flow in the data path. */
     public static CloseFlags among(int flags) {
         return (flags & ALL) == 0 ? NONE : new CloseFlags(flags & ALL);
     }

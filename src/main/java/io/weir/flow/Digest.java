@@ -1,14 +1,14 @@
 package io.weir.flow;
 
 /**
- * A digest of a set of flows. Equal sets have equal digests; different sets almost never do.
+ * A checksum of a set of flows. Equal sets have equal checksums; different sets almost never do.
  *
  * @param flows the number of flows
- * @param root a hash over the sums of all buckets
+ * @param root a hash of the checksums of all hash buckets
  */
 record Digest(int flows, long root) {
 
-    /** Computes the digest from the count and the sum of each bucket. */
+    /** Combines the flow counts and checksums of all hash buckets into one checksum. */
     static Digest of(int[] counts, long[] sums) {
         int flows = 0;
         long root = 0;

@@ -7,9 +7,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Replaces replication on a node that does not share flows. It sends a SILENCE frame to each peer, so that the peer
- * drops the flows it replicated from an earlier process. It also answers each frame (one per second) with SILENCE,
- * because the peer may have missed the first one or may have declared this node dead.
+ * Stands in for flow replication on a node that has it disabled. This class sends each peer a SILENCE frame, which
+ * makes the peer drop any flows that it still stores for this node. Peers keep sending one frame per second, and each
+ * gets SILENCE as its answer, in case the peer missed the first one or had declared this node dead.
  */
 public final class DisabledReplication implements Replication {
 

@@ -13,21 +13,18 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
 /**
- * The logic of flow replication: sends this node's flows to every peer, and keeps every peer's flows as shadows. Times
+ * Implements flow replication. It sends this node's flows to every peer, and stores replicas of the peers' flows. Times
  * are nanoseconds of a monotonic clock. No method blocks. Not thread-safe.
  *
  * <p>A flow's owner is the last node that reported it as open. {@link ReplicatedFlows} resolves flows that two nodes
- * forward, {@link OrphanedFlows} handles the flows of absent nodes, and {@link VipMoves} handles those of a VIP that has
- * moved.
+ * forward, {@link OrphanedFlows} handles the flows of absent nodes, and {@link VipMoves} handles those of a moved VIP.
  */
 final class FlowExchange {
 
-    /**
-     * The minimum pause between two walks over the flow table, so that a peer's requests cannot keep this node busy.
-     */
+    /** The minimum pause between scans of the flow table, so that a peer's requests cannot keep this node busy. */
     private static final long SYNC_PAUSE_NANOS = 100_000_000L;
 
-    /** The flow table is walked at least this often, to find flows whose events were lost. */
+    /** The flow table is scanned at least this often, to find flows whose open or close events were lost. */
     private static final long VERIFY_NANOS = 600_000_000_000L;
 
     private static final long LOST_CHECK_NANOS = 10_000_000L;
@@ -44,7 +41,7 @@ final class FlowExchange {
     private final Map<NodeId, IncomingStream> incoming = new TreeMap<>();
     private final Map<NodeId, PeerLink> links = new TreeMap<>();
 
-    /** Linked peers that have not received all flows since their link came up. */
+    /** The peers that have connected but have not yet acknowledged all of this node's flows. */
     private final Set<NodeId> reconnecting = new TreeSet<>();
 
     private final OrphanedFlows orphans;
@@ -60,9 +57,8 @@ final class FlowExchange {
     private long clock;
 
     /**
-     * @param random chooses the fingerprint secret and the first stream number, which must differ from an earlier
-     *     process's
-     * @param sumNanos the interval between two digests to a peer
+     * @param random chooses the hash secret and the first stream number, which must change with each restart
+     * @param sumNanos the interval at which a checksum of all flows is sent to each peer
      */
     FlowExchange(NodeId self, OwnFlows own, Shadows shadows, RandomGenerator random, long sumNanos, long now) {
         this.own = own;
@@ -89,7 +85,7 @@ final class FlowExchange {
         }
     }
 
-    /** @param at the time of the event */
+    /** Sends a new flow to all peers. {@code at} is the time at which the data path reported it. */
     void opened(FlowRecord flow, long at, long now) {
         if (outgoing.isEmpty()) {
             return;
@@ -102,7 +98,8 @@ final class FlowExchange {
     }
 
     /**
-     * Sends changed close flags, unless another CPU has already reported the flow's end: the peers would recreate it.
+     * Sends a flow's new FIN and RST flags to the peers. Nothing is sent if another CPU has already reported the flow
+     * as closed, because the update would recreate the flow on the peers.
      */
     void closeFlagsChanged(FlowRecord flow, long at, long now) {
         if (carried.flows().containsAsIs(carried.flows().of(flow))) {
@@ -124,8 +121,8 @@ final class FlowExchange {
     }
 
     /**
-     * Handles a flow that replaces an earlier one with the same addresses and ports. A peer that does not support the
-     * new flow's kind never receives it, so that peer is told that the earlier flow has closed.
+     * Handles a flow that reuses the addresses and ports of an earlier flow. An older peer that cannot decode the new
+     * flow would keep the earlier one, so this method sends such a peer a close event.
      */
     private void endDisplaced(FlowRecord flow, long at, long now) {
         if (flow.kind() != FlowKind.PLAIN && carried.contains(flow)) {
@@ -168,7 +165,7 @@ final class FlowExchange {
         orphans.dead(peer, survivors, now);
     }
 
-    /** Handles a peer that shut down cleanly. Its data path may keep forwarding. */
+    /** Handles a peer that shut down cleanly. Its flows are taken over only later, as it may still forward them. */
     void left(NodeId peer, long now) {
         clock = now;
         down(peer);
@@ -183,7 +180,7 @@ final class FlowExchange {
         incoming.values().forEach(peer -> peer.flows().requests().configured());
     }
 
-    /** Compares digests with all peers now, in both directions. */
+    /** Verifies now that this node and its peers have correct copies of each other's flows, by comparing checksums. */
     void compareNow(long now) {
         outgoing.values().forEach(peer -> peer.sendDigest(now));
         links.keySet().forEach(peer -> incoming(peer).compareNow());
@@ -192,7 +189,7 @@ final class FlowExchange {
     void frame(NodeId peer, byte[] bytes, long now) {
         clock = now;
         if (FlowFrameReader.isOfAnotherVersion(bytes)) {
-            otherVersion++; // not answered, or two incompatible nodes would reply to each other forever
+            otherVersion++; // send no reply, or two incompatible nodes would answer each other forever
             return;
         }
         try {
@@ -206,7 +203,7 @@ final class FlowExchange {
             incoming(peer).requestRestart(now);
             Optional.ofNullable(outgoing.get(peer)).ifPresent(stream -> stream.restart(now));
         } catch (RuntimeException failed) {
-            incoming(peer).requestRestart(now); // the frame may have been applied in part
+            incoming(peer).requestRestart(now); // the frame may be only partly applied
             throw failed;
         }
     }
@@ -223,10 +220,7 @@ final class FlowExchange {
                         clock));
     }
 
-    /**
-     * Runs the work that is due. Call this after each batch of events and frames, and at the time that {@link #due}
-     * returns.
-     */
+    /** Runs periodic work. Call this after each batch of events and frames, and at the time given by {@link #due}. */
     void tick(long now) {
         clock = now;
         checkLostEvents(now);
@@ -244,9 +238,9 @@ final class FlowExchange {
     }
 
     /**
-     * Probes idle connections after a link was down, because some may have closed through the peer unnoticed. It waits
-     * until the peer has acknowledged all flows, because the answers to the probes go to the peer if it has the VIP. A
-     * peer without the flow would forward a server's answer untranslated, and the client would reset the connection.
+     * Probes idle connections after a link to a peer was down, because some may have been closed through that peer in
+     * the meantime. The probes wait until the peer has acknowledged all flows, because the replies go to the peer if it
+     * has the VIP. If the peer lacked the flow, it would forward the reply without NAT, and the client would reset.
      */
     private void probeAfterReconnect() {
         if (reconnecting.removeIf(peer -> Optional.ofNullable(outgoing.get(peer))
@@ -267,7 +261,7 @@ final class FlowExchange {
         }
     }
 
-    /** Resends all flows to every peer, because some flow events of this node were lost. */
+    /** Resends all flows to every peer. Called when some of this node's flow events were lost. */
     void lost(long now) {
         stopSync();
         outgoing.values().forEach(peer -> peer.restart(now));
@@ -278,7 +272,7 @@ final class FlowExchange {
         sync = Optional.empty();
     }
 
-    /** Starts or continues a walk over the flow table. A mere verification walk is aborted if a peer needs flows. */
+    /** Starts or continues a scan of the flow table. A routine scan is restarted if a peer has requested flows. */
     private void sync(long now) {
         if (sync.map(TableSync::hasNoPeers).orElse(true)
                 && now - syncEnded >= SYNC_PAUSE_NANOS
@@ -297,7 +291,7 @@ final class FlowExchange {
         }
     }
 
-    /** When to call {@link #tick} next if nothing else happens; {@code now} while a walk can continue. */
+    /** Returns the time at which {@link #tick} must run next, which is {@code now} while a table scan can proceed. */
     long due(long now) {
         long due = sync.filter(TableSync::canStep).isPresent() ? now : now + IDLE_TICK_NANOS;
         for (OutgoingStream peer : outgoing.values()) {
@@ -306,26 +300,25 @@ final class FlowExchange {
         return due;
     }
 
-    /** Whether this node has all flows of all linked peers. */
+    /** Whether this node has replicas of all flows of all connected peers. */
     boolean isInSync() {
         return links.keySet().stream().allMatch(peer -> incoming(peer).isInSync());
     }
 
-    /** See {@link ReplicationThread#progress}. */
     long progress() {
         return incoming.values().stream()
                 .mapToLong(peer -> peer.counts().progress)
                 .sum();
     }
 
-    /** Frees the off-heap memory. The shadows stay in the kernel. */
+    /** Frees the off-heap memory. The replicas of the peers' flows stay in the kernel. */
     void close() {
         stopSync();
         carried.clear();
         incoming.values().forEach(peer -> peer.dead(clock));
     }
 
-    /** The number of flows that no live peer has acknowledged, and that would be lost with this node. */
+    /** Counts the flows that no live peer has acknowledged, and that would be lost if this node failed. */
     private long unprotected() {
         if (outgoing.isEmpty()) {
             return own.count();
@@ -334,17 +327,17 @@ final class FlowExchange {
                 .filter(OutgoingStream::hasSentAll)
                 .mapToLong(OutgoingStream::unacknowledged)
                 .min()
-                .orElseGet(own::count); // during the first sync it is unknown which flows a peer has
+                .orElseGet(own::count); // until a peer has been sent all flows, count all as unprotected
     }
 
-    /** How many of this node's flows the peer does not support; empty until all other flows were sent to it. */
+    /** Counts this node's flows that the peer's version is too old to store. Empty during the initial sync. */
     Optional<Long> unheld(NodeId peer) {
         return Optional.ofNullable(outgoing.get(peer))
                 .filter(OutgoingStream::hasSentAll)
                 .map(OutgoingStream::unheld);
     }
 
-    /** The linked peers whose flows are not all replicated here. */
+    /** Returns the connected peers whose flows are not all replicated on this node. */
     Set<NodeId> incomplete() {
         return links.keySet().stream()
                 .filter(peer -> !incoming(peer).isComplete())

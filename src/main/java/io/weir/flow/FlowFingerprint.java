@@ -7,20 +7,21 @@ import io.weir.model.IpAddress;
 import java.util.Arrays;
 
 /**
- * A 64-bit hash of a flow, keyed with a secret that the two comparing nodes share. Without the secret key, clients
- * could choose addresses and ports that collide.
+ * Computes a flow's fingerprint, a 64-bit hash that two nodes use to compare their flows. The hash is keyed with a
+ * shared secret, so that clients cannot choose addresses and ports that collide.
  *
- * <p>The top 45 bits are the identity (a hash of protocol, client and VIP), and the top ten of those select the bucket.
- * The next 18 bits hash the target, the splice and the mode together with the identity; otherwise a sum would not
- * change when two flows swap targets. The lowest bit is zero and free for the caller.
+ * <p>The top 45 bits identify the flow by protocol, client and VIP, and the top ten of them select a hash bucket. The
+ * next 18 bits hash the target and the forwarding details. They also depend on the top bits, so that a bucket's
+ * checksum changes when two flows swap targets. The lowest bit is zero, and callers may use it.
  *
- * <p>With a million flows, the chance of an identity collision is 1 in 64. The two flows are then replicated as one.
+ * <p>With a million flows, the chance that any two have the same top 45 bits is 1 in 64. Those two flows are then
+ * replicated as one.
  */
 final class FlowFingerprint {
 
     static final int BUCKETS = 1024;
 
-    /** The low bits that are not part of the identity. */
+    /** The number of low bits in a flow's hash that do not identify the flow, but cover its target and options. */
     private static final int REST_BITS = 19;
 
     private static final long REST = (1 << REST_BITS) - 1;
@@ -37,17 +38,20 @@ final class FlowFingerprint {
         long destination =
                 mix(add(secret ^ identity, target.address()) + target.port() + splice(flow) + mode(flow)) & REST & ~1;
         long both = identity | destination;
-        return both == 0 ? REST + 1 : both; // zero means "no flow"
+        return both == 0 ? REST + 1 : both; // zero is reserved for empty slots
     }
 
-    /** The splice's hash input, shifted past the port. Zero without a splice, for compatibility with older versions. */
+    /**
+     * Returns the hash input for a spliced TCP flow's sequence offset and window scales, shifted to leave space for the
+     * port. Other flows get zero, so that their hash is the same as in older versions.
+     */
     private static long splice(FlowRecord flow) {
         return flow.splice()
                 .map(splice -> (long) splice.offset() << 24 | (long) splice.scales() << 16)
                 .orElse(0L);
     }
 
-    /** The hash input for source translation or direct return. Zero without them, to match older versions. */
+    /** Returns the hash input for source NAT or direct return. Other flows get zero, to match older versions. */
     private static long mode(FlowRecord flow) {
         if (flow.directReturn().isPresent()) {
             DirectReturn way = flow.directReturn().get();
@@ -60,14 +64,14 @@ final class FlowFingerprint {
         return (int) (fingerprint >>> 54);
     }
 
-    /** Whether two fingerprints have the same identity, whatever their targets. */
+    /** Whether two hashes belong to flows with the same protocol, client and VIP. The targets may differ. */
     static boolean same(long one, long other) {
         return identity(one) == identity(other);
     }
 
     /**
-     * The index of the last fingerprint of each flow, in ascending order. Avoids a map, which would box millions of
-     * values.
+     * Finds the last occurrence of each flow in an array of flow hashes, and returns those positions in ascending
+     * order. It uses its own hash table, because a Map would box millions of values.
      */
     static int[] lastOfEach(long[] fingerprints) {
         long[] seen = new long[4 * Integer.highestOneBit(fingerprints.length + 1)];
@@ -86,12 +90,12 @@ final class FlowFingerprint {
         return Arrays.copyOfRange(last, first, last.length);
     }
 
-    /** The identity: equal for all fingerprints of one flow, whatever its target. */
+    /** Returns the part of a flow's hash that depends only on protocol, client and VIP, and not on the target. */
     static long identity(long fingerprint) {
         return fingerprint >>> REST_BITS;
     }
 
-    /** The low bits of the identity, for a hash table's index. They are independent of the bucket. */
+    /** Returns bits of a flow's hash for indexing a hash table. They do not overlap the bits of {@link #bucket}. */
     static int spread(long fingerprint) {
         return (int) identity(fingerprint);
     }

@@ -10,11 +10,11 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * A set of flow fingerprints that maintains the XOR and the count of each bucket. Sets with different secrets cannot be
- * compared. A large set takes 11 to 22 bytes per flow off the heap, until it shrinks or {@link #clear} is called.
+ * A set of flow hashes that maintains a count and an XOR checksum for each hash bucket. Only sets with the same hash
+ * secret can be compared. A large set uses 11 to 22 bytes of off-heap memory per flow, which {@link #clear} frees.
  *
- * <p>For mark and sweep, {@link #begin} starts a generation, and {@link #sweep} removes the flows that have not been
- * put since.
+ * <p>Stale flows are removed by mark and sweep: {@link #sweep} removes the flows that have not been added again since
+ * the last call of {@link #begin}.
  */
 final class FlowFingerprintSet {
 
@@ -23,10 +23,7 @@ final class FlowFingerprintSet {
 
     private final long secret;
 
-    /**
-     * Open addressing with linear probing; zero is a free slot. The lowest bit is the generation in which the entry was
-     * put.
-     */
+    /** An open-addressing hash table in which zero is a free slot. Bit 0 of an entry is its mark-and-sweep mark. */
     private Slots slots = new Slots(SMALLEST);
 
     private int size;
@@ -42,12 +39,11 @@ final class FlowFingerprintSet {
         return secret;
     }
 
-    /** The fingerprint of a flow under this set's secret. */
     long of(FlowRecord flow) {
         return FlowFingerprint.of(flow, secret);
     }
 
-    /** The fingerprints of these flows. Also prefetches their slots, so that the CPU cache misses overlap. */
+    /** Hashes these flows. It also prefetches their table slots, so that the CPU cache misses overlap. */
     long[] of(List<FlowRecord> flows) {
         long[] fingerprints = new long[flows.size()];
         for (int i = 0; i < fingerprints.length; i++) {
@@ -63,21 +59,17 @@ final class FlowFingerprintSet {
         return size;
     }
 
-    /** Whether the set has this flow, with any target. */
+    /** Whether the set has a flow with the same protocol, client and VIP, regardless of its target. */
     boolean contains(long fingerprint) {
         return slots.get(slot(fingerprint)) != 0;
     }
 
-    /** Whether the set has this flow with this target and splice. */
+    /** Whether the set has exactly this flow, including the same target and forwarding details. */
     boolean containsAsIs(long fingerprint) {
         return (slots.get(slot(fingerprint)) & ~GENERATION) == fingerprint;
     }
 
-    /**
-     * Adds a flow, replacing one with the same identity.
-     *
-     * @return whether the flow is new or its target or splice has changed
-     */
+    /** Adds a flow, replacing any flow with the same protocol, client and VIP. Returns whether the set changed. */
     boolean put(long fingerprint) {
         int slot = slot(fingerprint);
         long before = slots.get(slot) & ~GENERATION;
@@ -96,7 +88,6 @@ final class FlowFingerprintSet {
         return true;
     }
 
-    /** Removes a flow, and returns whether it was present. */
     boolean remove(long fingerprint) {
         int slot = slot(fingerprint);
         if (slots.get(slot) == 0) {
@@ -117,7 +108,7 @@ final class FlowFingerprintSet {
         Arrays.fill(sums, 0);
     }
 
-    /** Starts a generation, and abandons an unfinished one. */
+    /** Starts a mark-and-sweep cycle by unmarking all flows. An unfinished cycle is abandoned. */
     void begin() {
         for (int slot = 0; slot < slots.length; slot++) {
             if (slots.get(slot) != 0) {
@@ -127,14 +118,12 @@ final class FlowFingerprintSet {
         generation ^= GENERATION;
     }
 
-    /**
-     * Ends the generation: removes the flows in these buckets that were not put during it, and returns their number.
-     */
+    /** Removes the flows in these hash buckets that were not added since {@link #begin}, and returns their number. */
     int sweep(BitSet buckets) {
         int before = size;
         for (int slot = 0; slot < slots.length; slot++) {
             while (isStale(slots.get(slot), buckets)) {
-                clear(slot); // this may move another entry into the slot
+                clear(slot); // clearing can shift another entry into this slot, hence the loop
             }
         }
         return before - size;
@@ -156,7 +145,7 @@ final class FlowFingerprintSet {
         return sums.clone();
     }
 
-    /** The buckets whose count or sum differs. */
+    /** Returns the hash buckets whose flow count or checksum differs from the given ones. */
     BitSet differing(int[] otherCounts, long[] otherSums) {
         BitSet differing = new BitSet(FlowFingerprint.BUCKETS);
         IntStream.range(0, FlowFingerprint.BUCKETS)
@@ -207,15 +196,13 @@ final class FlowFingerprintSet {
         old.free();
     }
 
-    /**
-     * An array of longs. Large arrays are off the heap, so that the heap need not grow with the number of connections.
-     */
+    /** An array of longs. Large arrays are stored off-heap, so that the heap does not grow with the flow count. */
     private static final class Slots {
         private static final int MOST_ON_HEAP = 1 << 15;
 
         final int length;
         private final Optional<Arena> arena;
-        private final LongBuffer memory; // several times as fast as a MemorySegment without the C2 compiler
+        private final LongBuffer memory; // without the C2 JIT, much faster than a MemorySegment
 
         Slots(int length) {
             this.length = length;

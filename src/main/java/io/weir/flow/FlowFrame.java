@@ -4,15 +4,15 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * The messages of flow replication. Each node sends its own flows as a stream of numbered frames ({@link OwnerFrame})
- * and answers the frames of its peers ({@link Answer}), so both kinds travel in both directions.
+ * The messages of flow replication. Each node sends its own flows as a stream of numbered {@link OwnerFrame}s, and
+ * responds to its peers' streams with {@link Answer}s. Flows are divided into 1,024 hash buckets for comparison.
  */
 sealed interface FlowFrame {
 
-    /** The number of the owner's stream. A restarted stream has a new number. */
+    /** Returns the id of the replication stream. The id changes whenever the stream is restarted. */
     int stream();
 
-    /** Sent by the owner of the flows. */
+    /** A frame that a node sends to replicate its own flows to a peer. */
     sealed interface OwnerFrame extends FlowFrame {
 
         Head head();
@@ -23,59 +23,58 @@ sealed interface FlowFrame {
         }
     }
 
-    /** Sent back to the owner. */
+    /** A frame that the receiver of replicated flows sends back to their sender. */
     sealed interface Answer extends FlowFrame {}
 
     /**
      * The header of a frame.
      *
      * @param number the frame's sequence number in the stream, starting at 1
-     * @param millis the low 32 bits of the owner's clock when the frame was begun. Only differences are meaningful
+     * @param millis the low 32 bits of the sender's clock when it started the frame. Only differences are meaningful
      */
     record Head(int stream, int number, int millis) {}
 
     /**
-     * Starts a stream. The owner sends nothing more until this is acknowledged, so a peer that does not listen costs
-     * nothing. It is repeated every second while the stream waits for its table walk.
+     * Starts a replication stream. No flows are sent until this frame is acknowledged, so an unresponsive peer causes
+     * no work. The frame is repeated every second until the sender starts to scan its flow table.
      *
-     * @param table the id of the owner's flow table; see {@link OwnFlows#table}
-     * @param secret the key of the fingerprints in digests
+     * @param table the id of the sender's flow table; see {@link OwnFlows#table}
+     * @param secret the key with which both nodes hash flows for their checksums
      */
     record Hello(Head head, long table, long secret) implements OwnerFrame {}
 
-    /** Announces that all flows of these buckets follow, up to {@link End}. Changes of any bucket may be mixed in. */
+    /** Starts a full transfer of the flows in these hash buckets. Live changes of any flow may be interleaved. */
     record Begin(Head head, BitSet buckets) implements OwnerFrame {}
 
-    /** Opened and closed flows, in the order of their events. */
+    /** Carries opened and closed flows, in the order in which the events occurred. */
     record Changes(Head head, List<Change> changes) implements OwnerFrame {}
 
-    /** Ends the buckets announced by {@link Begin}. A flow of these buckets that was not sent no longer exists. */
+    /** Ends a transfer started by {@link Begin}. The receiver drops any flow of those buckets that was not sent. */
     record End(Head head, Digest digest) implements OwnerFrame {}
 
-    /** The digest of all flows sent so far. */
+    /** Carries a checksum of all flows sent so far, so that the receiver can verify its copy. */
     record Sum(Head head, Digest digest) implements OwnerFrame {}
 
-    /** The digest of each bucket. */
+    /** Carries the flow count and checksum of each hash bucket, so that the receiver can locate a mismatch. */
     record BucketSums(Head head, int[] counts, long[] sums) implements OwnerFrame {}
 
-    /** The sender does not replicate flows and wants none, until it sends {@link Hello}. Belongs to no stream. */
+    /** Announces that the sender has disabled flow replication. This holds until it sends a {@link Hello}. */
     record Silence(Head head) implements OwnerFrame {
 
         static final Silence FRAME = new Silence(new Head(0, 0, 0));
     }
 
-    /** A flow that the owner has opened or closed. */
     record Change(boolean open, FlowRecord flow) {}
 
     /** Acknowledges that all frames up to this number were applied. */
     record Ack(int stream, int number) implements Answer {}
 
-    /** Requests the sums of all buckets, because the digests differ. */
+    /** Requests the checksum of each hash bucket, because the overall checksums do not match. */
     record Differ(int stream) implements Answer {}
 
-    /** Asks the owner to send the flows of these buckets again. */
+    /** Asks the sender to resend all flows in these hash buckets. */
     record Ask(int stream, BitSet buckets) implements Answer {}
 
-    /** Asks the owner to start a new stream, because this one cannot be continued. */
+    /** Asks the sender to start a new stream, because the current stream cannot be continued. */
     record Again(int stream) implements Answer {}
 }

@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.List;
 
-/** Reads frames of {@link FlowFrameWriter} and rejects everything else. */
+/** Parses the frames that {@link FlowFrameWriter} writes, and rejects any other input. */
 final class FlowFrameReader {
 
     private FlowFrameReader() {}

@@ -4,28 +4,28 @@ import java.nio.ByteBuffer;
 import java.util.BitSet;
 
 /**
- * Writes frames, big-endian: version (1), {@link FlowFrameType} (1), stream (4), frame number (4), the owner's clock in
- * milliseconds (4), then the body by type. In an answer, the number is that of the acknowledged frame, and the clock is
- * zero.
+ * Writes flow replication frames. Numbers are big-endian, and sizes are in bytes. The header has the version (1), the
+ * {@link FlowFrameType} (1), the stream id (4), the frame number (4) and the sender's clock in milliseconds (4). An ACK
+ * has the number of the frame it acknowledges, and all answers have a zero clock. The body depends on the type:
  *
  * <pre>
- * HELLO        table (8), secret of fingerprints (8)
+ * HELLO        flow table id (8), hash secret (8)
  * BEGIN, ASK   one bit for each bucket (128), the first in the lowest bit of the first byte
  * CHANGES      see {@link ChangesWriter}
- * END, SUM     flows (4), root (8)
- * BUCKET_SUMS  for each bucket its flows (4) and their sum (8)
+ * END, SUM     number of flows (4), checksum (8)
+ * BUCKET_SUMS  for each bucket, the number of flows (4) and their checksum (8)
  * SILENCE      nothing, and the rest of the header is zero
  * ACK, DIFFER, AGAIN  nothing
  * </pre>
  */
 final class FlowFrameWriter {
 
-    /** The base version of frames. Version 1 computed fingerprints differently. */
+    /** The default frame version. Version 1 is not supported, because it hashed flows differently. */
     static final byte VERSION = 2;
 
     /**
-     * The version of CHANGES frames with close flags; see {@link PeerLink#readsCloseFlags}. Any other CHANGES frame has
-     * {@link #VERSION} plus the ordinal of its newest {@link FlowKind}; see {@link PeerLink#holds}.
+     * The version of CHANGES frames that carry FIN or RST flags. Any other CHANGES frame uses the lowest version that
+     * can encode its flows: {@link #VERSION} plus the ordinal of the newest {@link FlowKind} in the frame.
      */
     static final int NEWEST_VERSION = 6;
 

@@ -2,22 +2,21 @@
 package io.weir.flow;
 
 /**
- * The feature that a node must support to take over a flow. A version that supports one kind supports all earlier
- * kinds.
+ * Classifies flows by the forwarding feature that a node must support to take them over. The constants are in the order
+ * of their introduction, so a version of Weir that supports one kind supports all earlier kinds.
  */
 public enum FlowKind {
     PLAIN,
     SPLICED,
-    /** The flow's source address is translated. */
+    /** The flow uses source NAT. */
     TRANSLATED,
-    /** The flow's target answers the client directly. */
+    /** The flow uses direct server return. */
     DIRECT,
-    /** The flow's translated source address cannot move to another host, so the flow is never replicated. */
+    /** The flow uses source NAT with an address that cannot move to another host, so it is never replicated. */
     HOST_BOUND;
 
     public static final FlowKind NEWEST = DIRECT;
 
-    /** Whether a node that supports this kind also supports the other. */
     boolean covers(FlowKind other) {
         return compareTo(other) >= 0;
     }

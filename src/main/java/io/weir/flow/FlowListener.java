@@ -1,16 +1,16 @@
 package io.weir.flow;
 
-/** Receives the events of this node's own flows, in the order of the data path. */
+/** Receives the events of this node's own flows, in the order in which the data path reported them. */
 public interface FlowListener {
 
     /**
-     * The data path confirmed a new flow, or took over a flow that was replicated from a peer.
+     * Reports that the data path has established a new flow, or has taken over a flow replicated from a peer.
      *
      * @param nanos the time of the event, from {@link System#nanoTime}
      */
     void opened(FlowRecord flow, long nanos);
 
-    /** A FIN or an RST of the flow has passed, or an RST has turned out to be forged. */
+    /** Reports that the flow has seen a FIN or an RST, or that an earlier RST has turned out to be spoofed. */
     void closeFlagsChanged(FlowRecord flow, long nanos);
 
     /** The flow has ended or is no longer owned by this node. */

@@ -8,10 +8,11 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Tracks which nodes, including this one, forward a flow. Each peer's stream uses it to see the other nodes' flows.
+ * Tracks which nodes, including this one, forward each flow. The stream from one peer uses this to resolve flows that
+ * another node also reports.
  *
  * @param own this node's flow table
- * @param carried the index of this node's flows
+ * @param carried the hashes of this node's flows
  * @param givenUp receives each flow that this node gives up to a peer
  * @param sendOpened sends a flow to a peer as an open event
  */
@@ -27,41 +28,41 @@ record FlowOwners(
         return carried.contains(flow);
     }
 
-    /** The newest kind of flow that a peer supports. A peer without a link is assumed to have the newest version. */
+    /** Returns the newest {@link FlowKind} that a peer supports. A disconnected peer is assumed to support all. */
     FlowKind heldBy(NodeId peer) {
         OutgoingStream stream = outgoing.get(peer);
         return stream == null ? FlowKind.NEWEST : stream.holds();
     }
 
-    /** Whether the peer supports the kind of this node's own flow with the same addresses and ports. */
+    /** Whether the peer's version can store this node's own flow with the given flow's addresses and ports. */
     boolean canHold(NodeId peer, FlowRecord flow) {
         return heldBy(peer).covers(carried.kindOf(flow));
     }
 
-    /** The flow's bucket in this node's own index. */
+    /** Returns the flow's hash bucket under this node's own hash secret. */
     int ownBucket(FlowRecord flow) {
         return FlowFingerprint.bucket(carried.flows().of(flow));
     }
 
-    /** Reports a flow as closed on this node, because a peer now owns it. */
+    /** Reports this node's own flow as closed, because a peer has taken the flow over. */
     void giveUp(FlowRecord flow) {
         if (carried.contains(flow)) {
             givenUp.accept(flow);
         }
     }
 
-    /** Resends this node's own flow after the peer has reported a close for the same addresses and ports. */
+    /** Resends a flow that a peer has reported as closed but that this node still forwards. */
     void resend(NodeId peer, FlowRecord flow) {
         Optional.ofNullable(outgoing.get(peer))
                 .ifPresent(stream -> own.find(flow).ifPresent(found -> sendOpened.accept(stream, found)));
     }
 
-    /** Sends these buckets of this node's flows to a peer again. */
+    /** Schedules this node's flows in these hash buckets to be sent to a peer again. */
     void resend(NodeId peer, BitSet buckets) {
         Optional.ofNullable(outgoing.get(peer)).ifPresent(stream -> stream.resend(buckets));
     }
 
-    /** Another node that reported this flow with the same target and splice. */
+    /** Finds a peer other than {@code owner} that has reported exactly this flow, with the same target. */
     Optional<NodeId> otherOwner(NodeId owner, FlowRecord flow) {
         return incoming.entrySet().stream()
                 .filter(other -> !other.getKey().equals(owner)
@@ -70,7 +71,7 @@ record FlowOwners(
                 .findFirst();
     }
 
-    /** Requests the flow again from every other node that reported it, with any target. */
+    /** Asks all peers except {@code owner} to resend their flow with these addresses and ports, if they have one. */
     void requestFromOthers(NodeId owner, FlowRecord flow) {
         incoming.forEach((other, stream) -> {
             if (!other.equals(owner)) {

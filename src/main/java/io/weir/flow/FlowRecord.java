@@ -9,19 +9,17 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * A confirmed flow, as nodes send it to each other. It has ages instead of timestamps, because the clocks of hosts
- * differ.
+ * An established flow, in the form in which nodes replicate it. It has ages instead of timestamps, because the clocks
+ * of hosts differ.
  *
- * @param client the client's address and port
- * @param vip the address and port that the client connects to. With protocol and client, it identifies the flow
- * @param target the backend
- * @param proxy the name of the proxy that accepted the flow; empty if that is no longer configured
- * @param age the time since the flow was confirmed
+ * @param vip the address and port that the client connects to. Protocol, client and VIP identify the flow
+ * @param proxy the name of the proxy that accepted the flow; empty if that proxy has been removed
+ * @param age the time since the flow was established
  * @param idle the time since the flow's last packet, in whole seconds
- * @param splice the sequence offset and window scales of a spliced flow
- * @param source the translated source that the target sees instead of the client
- * @param directReturn how packets reach a target that answers the client directly
- * @param closeFlags the FINs and RSTs seen so far. They are not part of the flow's identity or fingerprint
+ * @param splice the TCP sequence offset and window scales, if Weir answered the client's handshake itself
+ * @param source the source NAT address that the target sees instead of the client's address
+ * @param directReturn how packets reach the target, if the flow uses direct server return
+ * @param closeFlags the FINs and RSTs seen so far. They are ignored when nodes compare their flows
  */
 public record FlowRecord(
         Protocol protocol,
@@ -37,14 +35,13 @@ public record FlowRecord(
         CloseFlags closeFlags) {
 
     /**
-     * Whether the flow is replicated to peers. Flows of loopback clients are not, because every host has the same
-     * loopback addresses, so a peer could have a different flow with the same key.
+     * Whether the flow is replicated to peers. Flows from loopback addresses are not replicated, because a peer could
+     * have an unrelated flow with the same addresses and ports.
      */
     public boolean isReplicated() {
         return !client.address().isLoopback();
     }
 
-    /** A flow without source translation or direct return. */
     public FlowRecord(
             Protocol protocol,
             Flow.Peer client,
@@ -68,7 +65,6 @@ public record FlowRecord(
                 CloseFlags.NONE);
     }
 
-    /** A flow that is not spliced. */
     public FlowRecord(
             Protocol protocol,
             Flow.Peer client,

@@ -10,10 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/** Reads and writes the fields that flow, persistence and fact frames have in common. All are big-endian. */
+/** Reads and writes the big-endian fields that several kinds of cluster messages have in common. */
 public final class Frames {
 
-    /** The frame is not valid in any version that this node knows. */
+    /** Thrown for a frame that is not valid in any protocol version that this node knows. */
     public static final class MalformedException extends IllegalArgumentException {
         private static final long serialVersionUID = 1;
 
@@ -53,7 +53,7 @@ public final class Frames {
     /** Reads a count (2 bytes) and that many elements. */
     public static <T> List<T> list(ByteBuffer in, Function<ByteBuffer, T> element) {
         int count = in.getChar();
-        // Limit the allocation by the bytes left, because the count may be false. An element has at least 7 bytes.
+        // The count is untrusted, so limit the allocation by the remaining bytes. An element has at least 7 bytes.
         List<T> elements = new ArrayList<>(Math.min(count, in.remaining() / 7));
         for (int i = 0; i < count; i++) {
             elements.add(element.apply(in));
@@ -61,7 +61,7 @@ public final class Frames {
         return elements;
     }
 
-    /** Reads a byte of flags, in which only the known bits may be set. */
+    /** Reads one byte of flags, and rejects it if any bit outside {@code known} is set. */
     public static int flags(ByteBuffer in, int known) {
         int flags = in.get();
         require((flags & ~known) == 0, "unknown flags");

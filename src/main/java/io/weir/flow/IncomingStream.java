@@ -6,15 +6,15 @@ import java.util.BitSet;
 import java.util.function.Consumer;
 
 /**
- * Receives the flows of one peer and applies them to {@link ReplicatedFlows}. Time is an argument, in nanoseconds; no
- * method blocks.
+ * Receives the flows of one peer and applies them to {@link ReplicatedFlows}. Times are in nanoseconds, and no
+ * method blocks. The received frames drive this state machine, in which AGAIN is a request for a new stream:
  *
  * <pre>
  * LOST  ── HELLO ──▶ HELLO_RECEIVED ── BEGIN ──▶ SYNCING ── END ──▶ LIVE
  * LIVE  ── BEGIN ──▶ REPAIRING ── END ──▶ LIVE
  * any   ── HELLO ──▶ HELLO_RECEIVED
  * any   ── SILENCE ──▶ SILENT, which answers AGAIN to anything but HELLO
- * any   ── a frame is missing, malformed or unexpected, or the digest of a repair's END is wrong ──▶ LOST, and answers AGAIN
+ * any   ── a frame is missing, malformed or unexpected, or a repair's checksum is wrong ──▶ LOST, sends AGAIN
  * </pre>
  */
 final class IncomingStream {
@@ -46,13 +46,12 @@ final class IncomingStream {
     private long lostAt;
     private final Counts counts = new Counts();
 
-    /** The stream's counters since this process started. */
     static final class Counts {
         long bytes;
         long repairs;
         long restarts;
 
-        /** The number of initial sync frames, including HELLO frames repeated while the sync waits to start. */
+        /** Counts the frames of the initial sync, including HELLO frames that the peer repeats before it starts. */
         long progress;
     }
 
@@ -76,17 +75,17 @@ final class IncomingStream {
         return flows;
     }
 
-    /** Whether all of the owner's flows are known here and the last digest matched. */
+    /** Whether the peer has sent all of its flows, and its latest checksum matched this node's copy. */
     boolean isInSync() {
         return agreed && hasAllFlows();
     }
 
-    /** Whether this node could take over all of the owner's flows. False during a repair, when that is unknown. */
+    /** Whether this node could take over all of the peer's flows. False while some flows are being resent. */
     boolean isComplete() {
         return isInSync() && state != State.REPAIRING && !flows.requests().lacksFlows();
     }
 
-    /** Handles a new link to the owner, which may have missed the last answer or restarted with another clock. */
+    /** Handles a new connection to the peer. Resets the clock offset and repeats the last ACK, which may be lost. */
     void up() {
         delay = new TransitDelay();
         if (state != State.LOST && applied > 0) {
@@ -108,12 +107,12 @@ final class IncomingStream {
         asking = false;
     }
 
-    /** Asks the owner for its digest. The stream counts as not in sync until the digest arrives. */
+    /** Asks the peer for checksums of its flows. The stream counts as out of sync until they arrive and match. */
     void compareNow() {
         if (state == State.SILENT) {
             return;
         }
-        agreed = false; // during a repair, the digest in its END frame will set this again
+        agreed = false; // while flows are being resent, their END frame brings the checksum instead
         if (state == State.LIVE) {
             answers.accept(new FlowFrame.Differ(stream));
         }
@@ -130,12 +129,11 @@ final class IncomingStream {
             return;
         }
         if (state == State.LOST || state == State.SILENT) {
-            sendRestartRequest(
-                    frame.stream(), now); // also when SILENT, because an earlier process may have sent the SILENCE
+            sendRestartRequest(frame.stream(), now); // even when SILENT, because the peer may have restarted since
             return;
         }
         if (frame.stream() != stream) {
-            return; // a frame of an earlier stream
+            return; // the frame belongs to an earlier stream
         }
         if (frame.head().number() != applied + 1 || !isExpected(frame)) {
             requestRestart(now);
@@ -174,7 +172,7 @@ final class IncomingStream {
 
     private void onHello(FlowFrame.Hello hello, long now) {
         if (state == State.HELLO_RECEIVED && hello.stream() == stream) {
-            counts.progress++; // the owner is busy with a walk for other peers
+            counts.progress++; // a repeated HELLO shows that the peer is still preparing to send
         }
         flows.onHello(hello);
         stream = hello.stream();
@@ -186,10 +184,10 @@ final class IncomingStream {
         answers.accept(new FlowFrame.Ack(stream, applied));
     }
 
-    /** Handles SILENCE: the owner stopped replicating, so its flows are dropped and it counts as in sync. */
+    /** Handles a peer that has disabled replication. Its flows are dropped, and the stream counts as in sync. */
     private void onSilence() {
         if (state == State.SILENT) {
-            return; // a repeated SILENCE
+            return;
         }
         flows.sharingStopped();
         leave(State.SILENT);
@@ -210,19 +208,18 @@ final class IncomingStream {
         if (!initial) {
             counts.repairs++;
             if (!agreed && !flows.isOverfull()) {
-                requestRestart(now); // resync everything, because the difference is outside the repaired buckets
+                requestRestart(now); // the mismatch is outside the resent buckets, so resync everything
             }
         }
     }
 
-    /** See {@link ReplicatedFlows#drop}. */
     void drop(boolean all, long now) {
         if (hasAllFlows()) {
             flows.drop(all, now);
         }
     }
 
-    /** Whether the owner has sent all of its flows, or does not replicate. */
+    /** Whether the peer has sent all of its flows, or has disabled replication. */
     boolean hasAllFlows() {
         return state == State.LIVE || state == State.REPAIRING || state == State.SILENT;
     }
@@ -234,7 +231,6 @@ final class IncomingStream {
         }
     }
 
-    /** Abandons the stream and requests a new one. */
     void requestRestart(long now) {
         counts.restarts++;
         state = State.LOST;
@@ -243,7 +239,7 @@ final class IncomingStream {
         sendRestartRequest(stream, now);
     }
 
-    /** Asks the owner to start a new stream, at most once a second. */
+    /** Asks the peer to start a new stream. At most one request is sent per second. */
     private void sendRestartRequest(int lostStream, long now) {
         if (now - lostAt >= RESTART_RETRY_NANOS) {
             lostAt = now;
@@ -251,7 +247,7 @@ final class IncomingStream {
         }
     }
 
-    /** Requests the buckets whose retry is due. */
+    /** Asks the peer to resend the hash buckets of flows whose retry time has come. */
     void tick(long now) {
         if (state != State.LIVE || asking && now - askedAt < ASK_AGAIN_NANOS) {
             return;
@@ -260,7 +256,7 @@ final class IncomingStream {
         asking = !due.isEmpty();
         if (asking) {
             askedAt = now;
-            owners.resend(owner, flows.requests().settle(now)); // the peer may have to yield a contested flow
+            owners.resend(owner, flows.requests().settle(now)); // lets the peer resolve flows that both forward
             answers.accept(new FlowFrame.Ask(stream, due));
         }
     }

@@ -3,8 +3,8 @@ package io.weir.flow;
 import java.time.Duration;
 
 /**
- * A histogram of the time from a data path event until a peer has applied it. Quantiles cover the last 30 to 60
- * seconds. Buckets start at 10 µs and grow by 12 %.
+ * A histogram of replication lag: the time from a flow event until a peer has applied it. Quantiles cover the last 30
+ * to 60 seconds. The first bucket ends at 10 µs, and each further bucket limit is 12 % higher.
  */
 final class LagHistogram {
 
@@ -23,7 +23,7 @@ final class LagHistogram {
         current[(int) Math.min(Math.ceil(steps), STEPS - 1)] += events;
     }
 
-    /** The quantile for a share between 0 and 1; zero if there were no events. */
+    /** Returns the given quantile (0 to 1) of the lag, or zero if there were no recent events. */
     Duration quantile(double share, long now) {
         rotate(now);
         long all = 0;

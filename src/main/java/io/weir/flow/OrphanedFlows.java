@@ -12,11 +12,11 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Decides who takes over the flows of absent nodes. The remaining nodes divide them by rendezvous hashing, and
- * each claims its share: at once if the owner is dead, and after {@link Replication#ABSENCE} if it shut down cleanly or
- * was absent when this process started, because its data path may still forward and its process may return.
+ * Decides which node takes over (claims) each flow of an absent node. The remaining nodes divide the flows by
+ * rendezvous hashing. If the owner is dead, they claim their shares at once. If it shut down cleanly or was absent when
+ * this process started, they wait for {@link Replication#ABSENCE}, because it may still forward packets and may return.
  *
- * <p>Flows that are still unclaimed later are claimed by every node. So no flow is lost because two nodes had different
+ * <p>Later, every node claims all flows that are still left. That way, no flow is lost even if the nodes had different
  * views of the cluster.
  *
  * <pre>
@@ -25,7 +25,7 @@ import java.util.function.Predicate;
  * none                owner left, or is missing
  *                     when this process starts     ABSENT
  * ABSENT              ABSENCE has passed           SHARED    claims this node's share
- * SHARED              another node is dead         SHARED    claims what that node's share adds to this node's
+ * SHARED              another node is dead         SHARED    claims this node's share again, which has grown
  * SHARED              ABSENCE has passed           SHARED    claims all; ends when nothing is left or after 20 attempts
  * any                 owner is back                none
  * </pre>
@@ -42,14 +42,14 @@ final class OrphanedFlows {
     private final Map<NodeId, Absentee> absentees = new TreeMap<>();
 
     /**
-     * @param shared whether this node has claimed its share
-     * @param tries how many more times to try claiming all flows. An attempt fails if the flow table is full
+     * @param shared whether this node has taken over its share of the absent node's flows
+     * @param tries how many more times to try taking over all remaining flows. An attempt fails if the table is full
      */
     private record Absentee(boolean shared, int tries, long due) {}
 
     /**
-     * @param holds gives the newest kind of flow that a peer can take over
-     * @param gone called with an owner before any of its flows is claimed
+     * @param holds returns the newest kind of flow that a peer's version can take over
+     * @param gone called with the absent node before any of its flows is taken over
      */
     OrphanedFlows(NodeId self, Shadows shadows, Function<NodeId, FlowKind> holds, Consumer<NodeId> gone) {
         this.self = self;
@@ -58,17 +58,17 @@ final class OrphanedFlows {
         this.gone = gone;
     }
 
-    /** Marks an owner as absent. It may return soon. */
+    /** Marks a peer as absent. Its flows are taken over only after a delay, because the peer may return. */
     void absent(NodeId owner, long now) {
         absentees.put(owner, new Absentee(false, TRIES, now + ABSENCE_NANOS));
     }
 
-    /** @param survivors the live nodes. This node is included even if it is not listed */
+    /** Takes over this node's share of a dead peer's flows. {@code survivors} need not include this node. */
     void dead(NodeId owner, Collection<NodeId> survivors, long now) {
         share(owner, survivors, now);
         absentees.forEach((other, absentee) -> {
             if (absentee.shared() && !other.equals(owner)) {
-                claim(other, survivors); // the dead node may not have claimed its share
+                claim(other, survivors); // the dead node's share of these flows must be divided again
             }
         });
     }
@@ -83,7 +83,7 @@ final class OrphanedFlows {
         absentees.remove(owner);
     }
 
-    /** Claims the flows that are due. */
+    /** Takes over the flows of absent peers whose waiting time has expired. */
     void tick(Collection<NodeId> peers, long now) {
         for (NodeId owner : List.copyOf(absentees.keySet())) {
             Absentee absentee = Objects.requireNonNull(absentees.get(owner));
@@ -105,7 +105,7 @@ final class OrphanedFlows {
         claim(owner, _ -> true);
         absentees.put(owner, new Absentee(true, absentee.tries() - 1, now + ABSENCE_NANOS));
         if (absentee.tries() == 1) {
-            shadows.forget(owner); // the table was full at every attempt
+            shadows.forget(owner); // give up: the flow table was full at every attempt
         }
     }
 
@@ -128,12 +128,11 @@ final class OrphanedFlows {
     }
 
     /**
-     * Whether this node should claim the flow. In rendezvous hashing (Thaler and Ravishankar 1998), the node with the
-     * highest hash of node and flow wins, so no messages are needed. This node competes even if not in {@code heirs}.
+     * Whether this node should take over the flow. The node with the highest hash of node name and flow wins, so no
+     * messages are needed (rendezvous hashing, Thaler and Ravishankar 1998). This node is always a candidate.
      */
     private boolean isOwnShare(FlowRecord flow, List<NodeId> heirs) {
-        // All nodes must compute the same hash, so it uses no secret and ignores the target, on which they may
-        // disagree.
+        // All nodes must compute the same hash, so it has no secret and omits the target, which may differ by node.
         long identity = FlowFingerprint.identity(FlowFingerprint.of(flow, 0));
         long own = score(identity, self);
         return heirs.stream().noneMatch(other -> {

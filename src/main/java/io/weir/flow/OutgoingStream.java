@@ -5,30 +5,28 @@ import java.util.BitSet;
 import java.util.Deque;
 
 /**
- * Sends this node's flows to one peer. Time is an argument, in nanoseconds; no method blocks.
+ * Sends this node's flows to one peer. Times are in nanoseconds, and no method blocks. A "scan" reads the flow table.
  *
  * <pre>
- * HELLO_SENT  ── HELLO acknowledged ──▶ WAITING ── a walk begins ──▶ SYNCING ── the walk ends ──▶ LIVE
- * LIVE        ── a walk begins, and the peer has requested buckets ──▶ REPAIRING ── the walk ends ──▶ LIVE
+ * HELLO_SENT  ── HELLO acknowledged ──▶ WAITING ── a scan begins ──▶ SYNCING ── the scan ends ──▶ LIVE
+ * LIVE        ── a scan begins, and the peer has requested buckets ──▶ REPAIRING ── the scan ends ──▶ LIVE
  * any         ── the queue is full, an event was lost, or the peer requests it ──▶ HELLO_SENT, in a new stream
  * </pre>
  *
- * From SYNCING on, every change is sent in the order of the events. A flow may be sent by the walk and as a change. The
- * last one is right, because each slice of the walk shows the table before the changes that follow it.
+ * From SYNCING on, each flow event is sent in order. A flow may be sent both by the scan and as an event. The later
+ * message is always correct, because each batch of the scan is read before the events that are sent after it.
  */
 final class OutgoingStream {
 
-    /** The limit for queued and unacknowledged bytes: ten seconds of changes at 10,000 per second. */
+    /** The limit for queued and unacknowledged bytes. It is enough for ten seconds at 10,000 events per second. */
     static final int MOST_BYTES = 2 << 20;
 
-    /** The table walk pauses at this many unacknowledged frames, so that live changes are not delayed behind it. */
+    /** A flow table scan pauses at this many unacknowledged frames, so that new events do not queue behind it. */
     private static final int WINDOW = 4;
 
     static final long LINGER_NANOS = 2_000_000;
 
-    /**
-     * How long flows from a table walk may wait for a frame to fill. They are not urgent, and full frames are cheaper.
-     */
+    /** How long flows from a table scan wait for a frame to fill. They are not urgent, and full frames cost less. */
     private static final long WALK_LINGER_NANOS = 100_000_000;
 
     private static final long HELLO_RETRY_NANOS = 1_000_000_000;
@@ -61,7 +59,7 @@ final class OutgoingStream {
     /** Frames that the peer has not acknowledged yet. */
     private final Deque<Sent> underway = new ArrayDeque<>();
 
-    /** The number of the frame that ended the initial sync. */
+    /** The sequence number of the frame that ended the initial sync. */
     private int syncEnd;
 
     private int underwayBytes;
@@ -73,12 +71,11 @@ final class OutgoingStream {
     private final Counts counts = new Counts();
 
     /**
-     * @param events the number of open and close events in the frame, not counting flows from a walk
+     * @param events the number of open and close events in the frame, not counting flows from a table scan
      * @param oldest the time of the first of these events
      */
     private record Sent(int number, int bytes, int events, long oldest, long openings) {}
 
-    /** The stream's counters since the link came up. */
     static final class Counts {
 
         long bytes;
@@ -86,10 +83,9 @@ final class OutgoingStream {
     }
 
     /**
-     * @param table see {@link OwnFlows#table}
-     * @param stream the first stream number. It must be new to the peer, so that late answers to an earlier stream are
-     *     recognized
-     * @param sumNanos the interval between two digests
+     * @param table the id of this node's flow table
+     * @param stream the first stream id. It must be new to the peer, so that answers to an old stream are ignored
+     * @param sumNanos the interval at which a checksum of all flows is sent
      */
     OutgoingStream(
             PeerLink link, OwnFlowIndex own, long table, LagHistogram lags, int stream, long sumNanos, long now) {
@@ -119,22 +115,22 @@ final class OutgoingStream {
         return state == State.LIVE || state == State.REPAIRING;
     }
 
-    /** Whether the peer has acknowledged the whole initial sync, and so has stored its flows. */
+    /** Whether the peer has acknowledged the whole initial sync, which means that it has stored this node's flows. */
     boolean isSyncAcknowledged() {
         return hasSentAll() && (underway.isEmpty() || underway.getFirst().number() - syncEnd > 0);
     }
 
-    /** The number of flows whose kind this peer does not support. */
+    /** Counts the flows that are not sent, because the peer's version does not support them. */
     long unheld() {
         return own.hidden();
     }
 
-    /** The number of opened flows that this peer has not acknowledged, plus those that it does not support. */
+    /** Counts the flows that the peer lacks: those not yet acknowledged, and those its version does not support. */
     long unacknowledged() {
         return own.hidden() + (underway.isEmpty() && batch.isEmpty() ? 0 : own.openings() - openingsAcknowledged);
     }
 
-    /** @param at the time of the event */
+    /** Queues the opening or closing of a flow. {@code at} is the time at which the data path reported it. */
     void change(boolean open, FlowRecord flow, long at, long now) {
         if (state == State.HELLO_SENT || state == State.WAITING || !own.shows(flow)) {
             return;
@@ -145,14 +141,14 @@ final class OutgoingStream {
         }
     }
 
-    /** Sends the new close flags of a flow that the peer has already. */
+    /** Sends the new FIN and RST flags of a flow, if the peer's version supports them. */
     void closeFlagsChanged(FlowRecord flow, long at, long now) {
         if (link.readsCloseFlags()) {
             change(true, flow, at, now);
         }
     }
 
-    /** Adds a change to the batch. Returns false if the stream was restarted instead. */
+    /** Adds a flow to the current frame. Returns false if the send queue overflowed and the stream was restarted. */
     private boolean add(boolean open, FlowRecord whole, long now) {
         FlowRecord flow = link.readsCloseFlags() ? whole : whole.withCloseFlags(CloseFlags.NONE);
         if (batch.isEmpty()) {
@@ -166,14 +162,14 @@ final class OutgoingStream {
         return state != State.HELLO_SENT && batch.add(open, flow);
     }
 
-    /** Schedules these buckets to be sent again. */
+    /** Schedules the flows in these hash buckets to be sent again by the next scan of the flow table. */
     void resend(BitSet buckets) {
         if (hasSentAll()) {
             requested.or(buckets);
         }
     }
 
-    /** The buckets that the next walk must send to this peer. */
+    /** Returns the hash buckets whose flows the next scan of the flow table must send to this peer. */
     BitSet requestedBuckets() {
         return switch (state) {
             case WAITING -> OwnFlowIndex.ALL;
@@ -182,13 +178,13 @@ final class OutgoingStream {
         };
     }
 
-    /** Starts sending the requested buckets, with a walk that begins now. */
+    /** Tells the peer which hash buckets the starting scan of the flow table will send. */
     void begin(long now) {
         walkedBuckets = requestedBuckets();
         requested = new BitSet();
         flush(now);
         enqueue(new FlowFrame.Begin(head(now), walkedBuckets), now);
-        // The frame may have exceeded MOST_BYTES and restarted the stream.
+        // Check the state again, because enqueue() restarts the stream if the queue overflows.
         if (state != State.HELLO_SENT) {
             state = state == State.WAITING ? State.SYNCING : State.REPAIRING;
         }
@@ -208,7 +204,7 @@ final class OutgoingStream {
         }
     }
 
-    /** Called at the end of the walk. */
+    /** Tells the peer that the scan of the flow table is complete, and sends a checksum of all flows. */
     void end(long now) {
         flush(now);
         enqueue(new FlowFrame.End(head(now), own.digest()), now);
@@ -221,19 +217,19 @@ final class OutgoingStream {
         }
     }
 
-    /** Sends the frames that are due. */
+    /** Sends pending flow events, and repeats HELLO or sends a checksum when their timers expire. */
     void tick(long now) {
         if (state == State.HELLO_SENT && now - lastHello >= HELLO_RETRY_NANOS && queue.isEmpty()) {
             sendHello(now);
         }
-        // A walk for other peers may take long. Repeat HELLO, or this peer would stop waiting and declare itself ready.
+        // Repeat HELLO while a scan for other peers runs, or this peer would time out and report ready too early.
         if (state == State.WAITING && now - lastHello >= HELLO_RETRY_NANOS && underway.isEmpty()) {
             enqueueHello(now);
         }
         if (state == State.LIVE && now - lastSum >= sumNanos) {
             sendDigest(now);
         }
-        // Send changes at once if no frame is unacknowledged. Otherwise collect them into one frame.
+        // As in Nagle's algorithm, send events at once if all frames are acknowledged, and batch them otherwise.
         if (!batch.isEmpty() && (batchEvents > 0 && underway.isEmpty() || now - batchSince >= linger())) {
             flush(now);
         }
@@ -244,7 +240,7 @@ final class OutgoingStream {
         return batchEvents > 0 ? LINGER_NANOS : WALK_LINGER_NANOS;
     }
 
-    /** Sends the digest now, if the peer has all flows. */
+    /** Sends a checksum of all flows now, unless a sync or a resend is still in progress. */
     void sendDigest(long now) {
         if (state == State.LIVE) {
             lastSum = now;
@@ -253,7 +249,7 @@ final class OutgoingStream {
         }
     }
 
-    /** When to call {@link #tick} next if nothing else happens. */
+    /** Returns the time at which {@link #tick} must run next, unless an event arrives earlier. */
     long due(long now) {
         if (!batch.isEmpty()) {
             return batchSince + linger();
@@ -267,7 +263,7 @@ final class OutgoingStream {
 
     void receive(FlowFrame.Answer answer, long now) {
         if (answer.stream() != stream) {
-            return; // an answer to an earlier stream
+            return; // the answer belongs to an earlier stream
         }
         switch (answer) {
             case FlowFrame.Ack ack -> acknowledged(ack.number(), now);
@@ -296,7 +292,7 @@ final class OutgoingStream {
         }
     }
 
-    /** Resends all flows in a new stream, because the peer's copy may be wrong. */
+    /** Starts a new stream and resends all flows. Called whenever the peer's copy of the flows may be wrong. */
     void restart(long now) {
         counts.restarts++;
         sendHello(now);

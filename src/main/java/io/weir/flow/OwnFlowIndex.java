@@ -9,9 +9,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The fingerprints of the flows that this node owns, from which the digests for peers are computed. The index is
- * built from the data path's events and from walks over its table. It is complete once a walk has ended, and stays
- * complete unless an event is lost.
+ * Stores a hash of each of this node's own flows, in order to compute the checksums that peers verify. The index is
+ * updated by flow events and by scans of the flow table. It is complete after a scan, until an event is lost.
  */
 final class OwnFlowIndex {
 
@@ -19,16 +18,16 @@ final class OwnFlowIndex {
 
     private final FlowFingerprintSet flows;
 
-    /** The flows of each kind other than PLAIN. A peer's digest excludes the kinds that it does not support. */
+    /** The flows of each kind except PLAIN, so that they can be left out of the checksums for older peers. */
     private final Map<FlowKind, FlowFingerprintSet> special = new EnumMap<>(FlowKind.class);
 
     /** This lambda is created once, because allocating it per flow would cost more than indexing the flow. */
     private final Function<FlowKind, FlowFingerprintSet> makeSpecial;
 
-    /** The number of opened flows, by the ordinal of their kind. */
+    /** The number of flows opened so far, indexed by the ordinal of their {@link FlowKind}. */
     private final long[] opened = new long[FlowKind.values().length];
 
-    /** @param secret see {@link FlowFingerprint} */
+    /** @param secret the key for hashing flows, which keeps clients from causing collisions */
     OwnFlowIndex(long secret) {
         this.flows = new FlowFingerprintSet(secret);
         this.makeSpecial = _ -> new FlowFingerprintSet(secret);
@@ -57,7 +56,7 @@ final class OwnFlowIndex {
         return flows.size() > 0 && flows.contains(flows.of(flow));
     }
 
-    /** The kind of this node's flow with the same addresses and ports; PLAIN if there is none. */
+    /** Looks up this node's flow with the same addresses and ports, and returns its kind. PLAIN if there is none. */
     FlowKind kindOf(FlowRecord flow) {
         long fingerprint = flows.of(flow);
         return special.entrySet().stream()
@@ -71,7 +70,7 @@ final class OwnFlowIndex {
         return flows.size();
     }
 
-    /** Starts a walk over all flows. */
+    /** Starts a scan of the flow table. {@link #end} will remove the flows that the scan does not find. */
     void begin() {
         flows.begin();
         special.values().forEach(FlowFingerprintSet::begin);
@@ -87,7 +86,7 @@ final class OwnFlowIndex {
         }
     }
 
-    /** Ends the walk. Removes flows that neither the walk nor an event has reported; their close events were lost. */
+    /** Ends a table scan. Flows that were not seen during the scan are removed, as their close events were lost. */
     void end() {
         special.values().forEach(ofKind -> ofKind.sweep(ALL));
         flows.sweep(ALL);
@@ -97,7 +96,6 @@ final class OwnFlowIndex {
         return flows;
     }
 
-    /** Called when the last peer is gone. */
     void clear() {
         flows.clear();
         special.values().forEach(FlowFingerprintSet::clear);
@@ -107,7 +105,7 @@ final class OwnFlowIndex {
         return new View(peer.holds());
     }
 
-    /** The flows that are sent to one peer: those of the kinds that it supports. */
+    /** The subset of this node's flows that one peer's version supports. Only these flows are sent to that peer. */
     final class View {
 
         private final FlowKind holds;
@@ -126,12 +124,12 @@ final class OwnFlowIndex {
                     .map(Map.Entry::getValue);
         }
 
-        /** The number of flows that are not sent to the peer. */
+        /** Counts the flows that are not sent to the peer, because its version does not support them. */
         int hidden() {
             return hiddenKinds().mapToInt(FlowFingerprintSet::size).sum();
         }
 
-        /** How many flows of the kinds that the peer supports were opened since this process started. */
+        /** Counts the flows opened since this process started, leaving out those that the peer does not support. */
         long openings() {
             return Arrays.stream(opened, 0, holds.ordinal() + 1).sum();
         }

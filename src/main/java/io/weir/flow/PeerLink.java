@@ -2,18 +2,17 @@ package io.weir.flow;
 
 import io.weir.model.NodeId;
 
-/** A flow replication link to one peer. Accepted frames arrive complete and in order, or the link goes down. */
+/** A flow replication link to one peer. Queued frames arrive intact and in order, unless the link goes down. */
 public interface PeerLink {
 
-    /** The maximum frame size, in bytes. */
     int MAX_FRAME = 65_536;
 
     NodeId peer();
 
-    /** The newest kind of flow that the peer's version supports. Newer kinds are not sent to it. */
+    /** Returns the newest {@link FlowKind} that the peer's version supports. Flows of newer kinds are not sent. */
     FlowKind holds();
 
-    /** Whether the peer's version supports {@link CloseFlags}. If not, flows are sent without them. */
+    /** Whether the peer's version can read a flow's FIN and RST flags. If not, flows are sent without the flags. */
     boolean readsCloseFlags();
 
     /** Queues a frame without blocking. Returns false if the queue is full. */

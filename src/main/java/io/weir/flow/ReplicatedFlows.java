@@ -17,35 +17,37 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * The flows that one peer reports as its own, and their shadows in this node's kernel. Times are in nanoseconds.
+ * Tracks the flows that one peer (their owner) reports, and stores replicas of them (shadows) in this node's kernel.
+ * Times are in nanoseconds.
  *
- * <p>If two nodes forward the same flow, the node whose last packet is at least two seconds older gives it up. The
- * margin is needed because packet times have a resolution of one second. So if packets arrive at both nodes, both keep
- * the flow. To compare packet times, both nodes resend the buckets with such flows at growing intervals. If a peer
- * closes a flow that this node still forwards, this node resends it to the peer.
+ * <p>If two nodes forward the same flow, a node gives the flow up once its last packet is at least two seconds older
+ * than the other node's. The margin is needed because packet times are in whole seconds. While packets arrive at both
+ * nodes, both keep the flow, and resend it at growing intervals to compare their packet times. If the peer closes a
+ * flow that this node still forwards, this node resends the flow to the peer.
  *
- * <p>A fingerprint is kept for each reported flow, even if the shadow table is full, up to twice that table's capacity.
- * An owner that reports more counts as not in sync, and the rest is not requested until it has fewer flows.
+ * <p>A hash of each reported flow is kept even if the replica table is full, up to twice that table's capacity. A peer
+ * that reports more flows counts as out of sync, and the excess is not requested until it has fewer flows.
  */
 final class ReplicatedFlows {
 
-    /** This node gives a flow up if its last packet is at least this much older than the peer's. */
+    /** If two nodes forward a flow, a node gives it up once its last packet is this much older than the other's. */
     private static final Duration MARGIN = Duration.ofSeconds(2);
 
-    /** Transit delays shorter than this are ignored, because idle times are in whole seconds. */
+    /** Network delays below this are not added to a flow's idle time, which has a resolution of one second. */
     private static final long GRAIN_MILLIS = 500;
 
     private static final long DROP_NANOS = Duration.ofSeconds(10).toNanos();
 
     /**
-     * Flows that did not fit are requested again only when 1/16 of the table is free, because whole buckets are resent.
+     * Flows that did not fit into the replica table are requested again only when 1/16 of it is free. A smaller gain
+     * would not be worth resending whole hash buckets.
      */
     private static final int FREE_PART = 16;
 
-    /** The maximum number of fingerprints, as a multiple of the shadow table's capacity. */
+    /** The maximum number of flow hashes to keep for a peer, as a multiple of the replica table's capacity. */
     private static final int CAPACITY_FACTOR = 2;
 
-    /** Shadows that change their owner are handed over in batches of this size, because there may be millions. */
+    /** Replicated flows are reassigned to another peer in batches of this size, because there may be millions. */
     private static final int HAND_OVER_BATCH = 1024;
 
     private final NodeId owner;
@@ -57,18 +59,17 @@ final class ReplicatedFlows {
     private BucketRequests requests = new BucketRequests();
     private BitSet announced = new BitSet();
 
-    /** Whether the table has shadows of this owner from before its current stream. */
+    /** Whether the kernel has replicas of this peer's flows that were stored before its current stream began. */
     private boolean hasOldShadows;
 
-    /** Whether the table has shadows that this owner no longer reports. */
+    /** Whether the kernel has replicas of flows that this peer no longer reports. */
     private boolean unreported;
 
     private long unreportedSince;
 
-    /** Whether the owner reported more flows than are remembered, so that no digest can match. */
+    /** Whether the peer reported more flows than this node can track, in which case checksums cannot match. */
     private boolean overfull;
 
-    /** The counters for this owner since this process started. */
     static final class Counts {
         long refused;
         long kept;
@@ -86,7 +87,7 @@ final class ReplicatedFlows {
         return counts;
     }
 
-    /** The number of flows that the owner has reported as open. */
+    /** Returns the number of flows that the peer has reported as open. */
     int size() {
         return flows.size();
     }
@@ -95,7 +96,7 @@ final class ReplicatedFlows {
         return flows.digest();
     }
 
-    /** Whether the owner exceeded the fingerprint limit, and too few of its flows have ended to request the rest. */
+    /** Whether the peer has reported too many flows to track. Stays true until 1/16 of the limit is free again. */
     boolean isOverfull() {
         overfull &= flows.size() > maxRemembered() - maxRemembered() / FREE_PART;
         return overfull;
@@ -106,19 +107,19 @@ final class ReplicatedFlows {
         return capacity > Long.MAX_VALUE / CAPACITY_FACTOR ? capacity : CAPACITY_FACTOR * capacity;
     }
 
-    /** Whether the owner reported this flow with this target and splice. */
+    /** Whether the peer has reported exactly this flow, including the same target and forwarding details. */
     boolean containsAsIs(FlowRecord flow) {
         return flows.containsAsIs(flows.of(flow));
     }
 
-    /** Discards a dead owner's reports. If it returns, its table id will show whether its flows have survived. */
+    /** Forgets which flows a dead peer has reported. The replicas stay in the kernel, to be taken over. */
     void dead() {
         flows.clear();
         hasOldShadows = true;
         unreported = false;
     }
 
-    /** Removes the shadows of an owner that stopped replicating, except for flows that another peer also reports. */
+    /** Removes the replicas of a peer that has disabled replication, except flows that another peer also reports. */
     void sharingStopped() {
         flows.clear();
         requests = new BucketRequests();
@@ -127,7 +128,7 @@ final class ReplicatedFlows {
         dropUnreported(false);
     }
 
-    /** Handles the start of a stream, in which the owner will send all of its flows. */
+    /** Handles the start of a replication stream, in which the peer will send all of its flows. */
     void onHello(FlowFrame.Hello hello) {
         table = hello.table();
         if (shadows.count(owner) == 0) {
@@ -142,7 +143,7 @@ final class ReplicatedFlows {
         overfull = false;
     }
 
-    /** Handles the announcement that all flows of these buckets follow. */
+    /** Handles the peer's announcement that it will now send all flows in these hash buckets. */
     void onBegin(BitSet buckets) {
         announced = buckets;
         requests.granted(buckets);
@@ -150,9 +151,9 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Handles the end of the announced buckets.
+     * Handles the end of a transfer of hash buckets. Flows in those buckets that the peer did not send are forgotten.
      *
-     * @param all whether all buckets were announced
+     * @param all whether the transfer covered all buckets
      */
     void onEnd(boolean all, long now) {
         int gone = flows.sweep(announced);
@@ -163,11 +164,7 @@ final class ReplicatedFlows {
         hasOldShadows &= !all;
     }
 
-    /**
-     * Compares the sums of all buckets and requests those that differ.
-     *
-     * @return whether all are equal
-     */
+    /** Compares the checksum of each hash bucket, and requests those that differ. Returns true if all match. */
     boolean compare(FlowFrame.BucketSums sums) {
         BitSet differing = flows.differing(sums.counts(), sums.sums());
         requests.differing(differing);
@@ -175,7 +172,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Requests a flow again if this owner has reported it, because another peer's report may have replaced the shadow.
+     * Asks this peer to resend a flow, if it has reported one with these addresses and ports. The replica may have been
+     * overwritten by another peer's flow.
      */
     void requestResend(FlowRecord flow) {
         long fingerprint = flows.of(flow);
@@ -184,26 +182,25 @@ final class ReplicatedFlows {
         }
     }
 
-    /** The buckets that must be requested from the owner again. */
     BucketRequests requests() {
         return requests;
     }
 
-    /** The buckets to request from the owner now. */
+    /** Returns the hash buckets whose flows should be requested from the peer now. */
     BitSet due(long now) {
         long capacity = shadows.capacity();
         return requests.due(now, shadows.size() < capacity - capacity / FREE_PART);
     }
 
     /**
-     * Handles the shadows that the owner no longer reports. If another peer reports the flow, that peer becomes the
-     * owner. If the owner lost its flow table, the flow is still open, and this node claims it. Otherwise the flow has
-     * ended, and its shadow is removed.
+     * Handles the replicas of flows that this peer no longer reports. If another peer reports such a flow, the replica
+     * is reassigned to that peer. If this peer has lost its flow table, the flow is still open, so this node takes it
+     * over. Otherwise the flow has ended, and its replica is removed.
      *
-     * <p>Several nodes may claim the same flow, because they cannot divide the flows without knowing those of the other
-     * owners.
+     * <p>Several nodes may take over the same flow. They cannot divide the flows among themselves, because they do not
+     * know which ones the other nodes have.
      *
-     * @param all whether all peers have sent all of their flows. Until then, another peer may still report the flow
+     * @param all whether all peers have sent all of their flows. Until then, another peer may still report a flow
      */
     void drop(boolean all, long now) {
         if (!unreported || !all && now - unreportedSince < DROP_NANOS) {
@@ -228,7 +225,7 @@ final class ReplicatedFlows {
                             shadows.handOver(owner, peer, others.remove(peer));
                         }
                     },
-                    // another peer's report for this port may have been ignored in favor of this flow
+                    // This replica may have displaced another peer's flow with the same key, so request that flow.
                     () -> owners.requestFromOthers(owner, flow));
             return other.isEmpty();
         };
@@ -242,22 +239,22 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Whether the owner's flow table was recreated since its shadows were stored. Stays true until the unreported
-     * shadows are claimed.
+     * Whether the peer's flow table was recreated, as after a reboot, since its flows were replicated here. The result
+     * stays true until this node has taken over the flows that the peer lost.
      */
     private boolean isOtherTable() {
         OptionalLong before = shadows.table(owner);
         return before.isPresent() && before.getAsLong() != table;
     }
 
-    /** @param late the frame's transit delay, in milliseconds */
+    /** Applies opened and closed flows. {@code late} is the frame's network delay in milliseconds. */
     void apply(List<Change> changes, long late, long now) {
         long maxRemembered = maxRemembered();
         long[] fingerprints = flows.of(MappedList.of(changes, Change::flow));
         List<FlowRecord> open = new ArrayList<>();
         List<FlowRecord> both = new ArrayList<>();
         List<FlowRecord> closed = new ArrayList<>();
-        for (int i : FlowFingerprint.lastOfEach(fingerprints)) { // only the last change of each flow matters
+        for (int i : FlowFingerprint.lastOfEach(fingerprints)) { // skip all but each flow's last change
             Change change = changes.get(i);
             if (!change.open()) {
                 closed.add(change.flow());
@@ -282,7 +279,7 @@ final class ReplicatedFlows {
         }
     }
 
-    /** Adds a fingerprint, and returns false if the limit is reached. */
+    /** Records the hash of a reported flow. Returns false if the limit for tracked flows is reached. */
     private boolean remember(long fingerprint, long maxRemembered) {
         if (flows.size() >= maxRemembered && !flows.contains(fingerprint)) {
             overfull = true;
@@ -335,12 +332,12 @@ final class ReplicatedFlows {
         handOver(others);
     }
 
-    /** Transfers shadows to the other peers that report the same flows. */
+    /** Reassigns replicated flows from this peer to the other peers that also report them. */
     private void handOver(Map<NodeId, List<FlowRecord>> others) {
         others.forEach((other, carried) -> shadows.handOver(owner, other, carried));
     }
 
-    /** @param both the open flows that this node forwards too */
+    /** Stores replicas of the open flows. {@code both} lists those that this node also forwards itself. */
     private void put(List<FlowRecord> open, List<FlowRecord> both, long now) {
         Result result = shadows.put(owner, open);
         counts.refused += result.refused().size();
@@ -348,7 +345,7 @@ final class ReplicatedFlows {
         counts.unknown += result.unknown().size();
         result.refused().forEach(flow -> requests.refused(flows.of(flow), now));
         result.unknown().forEach(flow -> requests.unknown(flows.of(flow)));
-        // An owner that does not support this node's flow never receives it and never yields, so do not ask again.
+        // Retry flows that both nodes forward, unless the peer is too old to receive this node's copy and yield.
         result.kept().stream()
                 .filter(flow -> owners.canHold(owner, flow))
                 .forEach(flow -> requests.contested(flows.of(flow), owners.ownBucket(flow), now));

@@ -5,30 +5,26 @@ import java.time.Duration;
 import java.util.Set;
 
 /**
- * The input of flow replication: events of this node's flows, links and frames of peers, and membership changes. Any
- * thread may call it. Only {@link #frame} blocks.
+ * Receives the inputs of flow replication: this node's flow events, the state of links, frames from peers, and
+ * membership changes. The methods may be called from any thread. Only {@link #frame} can block.
  */
 public interface Replication extends FlowListener {
 
-    /** How long the flows of a peer that shut down cleanly stay reserved for it, before other nodes claim them. */
+    /** How long other nodes wait before they take over the flows of a peer that has shut down cleanly. */
     Duration ABSENCE = Duration.ofSeconds(30);
 
-    /** A link to a peer is up. It replaces an earlier link to the same peer. */
+    /** Reports that a link to a peer is up. The link replaces any earlier link to the same peer. */
     void up(PeerLink link);
 
-    /** A frame arrived from a peer, in order. Blocks while the input queue is full, which slows the peer down. */
+    /** Delivers the next frame from a peer. Blocks while the input queue is full, which slows the peer down. */
     void frame(NodeId peer, byte[] frame);
 
-    /** The link to a peer is down; the peer may be alive. */
+    /** Reports that the link to a peer is down. The peer itself may still be alive. */
     void down(NodeId peer);
 
-    /** A peer shut down cleanly and may return. Its data path may keep forwarding. */
+    /** Reports that a peer has shut down cleanly. The peer may return, and its data path may keep forwarding. */
     void left(NodeId peer);
 
-    /**
-     * A peer is dead.
-     *
-     * @param survivors the living nodes, including this one
-     */
+    /** Reports that a peer is dead. {@code survivors} are the live nodes, including this one. */
     void dead(NodeId peer, Set<NodeId> survivors);
 }

@@ -10,11 +10,11 @@ import java.util.TreeMap;
 /**
  * The status of flow replication.
  *
- * @param peers the linked peers, and absent peers that still have shadows here
- * @param inSync whether this node has all flows of all linked peers
+ * @param peers the connected peers, and absent peers whose flows are still replicated here
+ * @param inSync whether this node has all flows of all connected peers
  * @param own the number of flows that this node owns and replicates; zero without a peer
  * @param shadows the number of peers' flows that are replicated here
- * @param capacity the maximum number of shadows
+ * @param capacity the maximum number of peers' flows that can be replicated here
  * @param unprotected the number of this node's flows that no live peer has acknowledged yet
  * @param lagMedian the median time from a data path event until a peer has applied it; zero without events in the last
  *     minute
@@ -34,7 +34,6 @@ public record ReplicationStatus(
         long malformed,
         long otherVersion) {
 
-    /** The status of a node without peers. */
     public static final ReplicationStatus NONE = unshared(0);
 
     /** The status of a node that does not replicate flows in either direction. */
@@ -54,8 +53,8 @@ public record ReplicationStatus(
      * @param receivedBytes the bytes received since this node started
      * @param restarts the number of restarted streams, in both directions
      * @param repairs how often the peer has resent some of its flows
-     * @param refused the number of the peer's flows that did not fit into the shadow table
-     * @param kept the number of the peer's flows that this node also forwarded and kept
+     * @param refused the number of the peer's flows that did not fit into the replica table
+     * @param kept the number of the peer's flows that this node also forwarded and did not give up
      * @param unknown the number of the peer's flows whose target is not configured here
      */
     public record Peer(
@@ -72,12 +71,12 @@ public record ReplicationStatus(
             long kept,
             long unknown) {}
 
-    /** Whether this node holds all flows of a living peer. */
+    /** Whether this node has replicas of all flows of a live peer. */
     public boolean isInSync(NodeId peer) {
         return Optional.ofNullable(peers.get(peer)).map(Peer::inSync).orElse(capacity == 0);
     }
 
-    /** Number of flows of a peer that this node holds, whether the peer is alive or not. */
+    /** Returns the number of a peer's flows that are replicated on this node, even if the peer is dead. */
     public long shadowsOf(NodeId peer) {
         return Optional.ofNullable(peers.get(peer)).map(Peer::shadows).orElse(0L);
     }

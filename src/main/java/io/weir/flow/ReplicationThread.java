@@ -20,19 +20,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a {@link FlowExchange} on its own thread, fed by two bounded queues. When the event queue is full, events are
- * lost and all flows are sent again. When the frame queue is full, the thread that reads the link blocks.
+ * Runs flow replication on its own thread, which reads from two bounded queues. If the queue of flow events overflows,
+ * all flows are sent to the peers again. If the queue of received frames is full, the link's reader thread blocks.
  */
 public final class ReplicationThread implements Replication, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicationThread.class);
 
-    /** The event queue's capacity, about 10 MB: one second of 16,000 new connections with four events each. */
+    /** The event queue's capacity (about 10 MB). It covers one second of 16,000 connections with four events each. */
     private static final int EVENTS = 65_536;
 
     private static final int FRAMES = 64;
 
-    /** The number of frames handled between two batches of events, so that neither delays the other. */
+    /** How many received frames are handled between batches of local flow events, so that neither queue starves. */
     private static final int FRAMES_PER_ITERATION = 2;
 
     private static final long PUBLISH_NANOS = 200_000_000L;
@@ -62,22 +62,19 @@ public final class ReplicationThread implements Replication, AutoCloseable {
         this.thread = Thread.ofPlatform().daemon().name("weir-replication").unstarted(this::run);
     }
 
-    /** @param digests the interval between two digests to a peer: {@code :push-pull-interval-ms} */
+    /** @param digests how often a checksum of all flows is sent to each peer ({@code :push-pull-interval-ms}) */
     public static ReplicationThread start(NodeId self, OwnFlows own, Shadows shadows, Duration digests) {
         ReplicationThread replication = new ReplicationThread(self, own, shadows, digests);
         replication.thread.start();
         return replication;
     }
 
-    /** The status, at most 200 ms old. */
+    /** Returns the replication status, which may be up to 200 ms old. */
     public ReplicationStatus status() {
         return status;
     }
 
-    /**
-     * A counter that rises while peers send or announce their initial sync. Later changes and digests do not increase
-     * it.
-     */
+    /** Returns a counter that rises while a peer's initial sync is pending or running, and stops rising afterward. */
     public long progress() {
         return progress;
     }
@@ -125,21 +122,21 @@ public final class ReplicationThread implements Replication, AutoCloseable {
         enqueue(now -> exchange.dead(peer, living, now));
     }
 
-    /** Reports the addresses of this host that could be VIPs, at the start and after each change. */
+    /** Reports this host's addresses that could be VIPs. Call this at the start and after each change. */
     public void addresses(Set<IpAddress> current) {
         enqueue(now -> exchange.addresses(current, now));
     }
 
-    /** Reports a configuration change, so that flows with unknown targets are requested again. */
+    /** Reports a configuration change, so that peers are asked to resend flows whose targets were unknown here. */
     public void configured() {
         enqueue(_ -> exchange.configured());
     }
 
     /**
-     * Compares digests with all peers now. {@link #status} shows the result.
+     * Verifies the replicated flows now, by comparing checksums with all peers. {@link #status} shows the result.
      *
-     * @return a future that completes when the comparison has started. From then on, a peer is in sync only after its
-     *     answer
+     * @return a future that completes when the comparison has started. From then on, each peer counts as out of sync
+     *     until it has answered
      */
     public CompletableFuture<Void> compareNow() {
         CompletableFuture<Void> begun = new CompletableFuture<>();
@@ -151,12 +148,12 @@ public final class ReplicationThread implements Replication, AutoCloseable {
         return begun;
     }
 
-    /** See {@link FlowExchange#incomplete}. Updated together with the status. */
+    /** Returns the connected peers whose flows are not all replicated on this node. */
     public Set<NodeId> incomplete() {
         return incomplete;
     }
 
-    /** See {@link FlowExchange#unheld}. */
+    /** Counts this node's flows that the peer's version is too old to store. Empty during the initial sync. */
     public CompletableFuture<Optional<Long>> unheld(NodeId peer) {
         CompletableFuture<Optional<Long>> answer = new CompletableFuture<>();
         enqueue(_ -> answer.complete(exchange.unheld(peer)));
@@ -176,7 +173,7 @@ public final class ReplicationThread implements Replication, AutoCloseable {
                 wake();
             }
         } catch (InterruptedException ended) {
-            Thread.currentThread().interrupt(); // the thread that reads the link is being stopped
+            Thread.currentThread().interrupt(); // the link's reader thread is being stopped
         }
         wake();
     }
@@ -237,7 +234,7 @@ public final class ReplicationThread implements Replication, AutoCloseable {
         waiting = false;
     }
 
-    /** After an unexpected error, the peers' copies may be wrong, so all flows are sent again. */
+    /** Schedules all flows to be sent again after an unexpected error, because the peers' copies may be wrong. */
     private void recover(RuntimeException failed) {
         long now = System.nanoTime();
         if (now - lastWarning >= WARNING_NANOS) {
@@ -246,10 +243,10 @@ public final class ReplicationThread implements Replication, AutoCloseable {
         }
         batch.clear();
         overflowed = true;
-        LockSupport.parkNanos(PUBLISH_NANOS); // avoids a busy loop if it fails again
+        LockSupport.parkNanos(PUBLISH_NANOS); // avoids a busy loop if the error repeats
     }
 
-    /** Stops replication. The shadows stay in the kernel. */
+    /** Stops replication. The replicas of the peers' flows stay in the kernel. */
     @Override
     public void close() {
         closed = true;

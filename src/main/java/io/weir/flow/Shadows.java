@@ -7,80 +7,73 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The shadows in this node's kernel: replicated flows of peers. Each has one owner and no timeout. It stays until it is
- * removed, or becomes this node's own flow through a packet or a claim. Shadows outlive the process. Called by one
- * thread.
+ * The kernel table of shadows, which are replicas of the peers' flows. Each replica belongs to one peer, its owner, and
+ * has no timeout. A replica becomes this node's own flow when one of its packets arrives here, or through {@link
+ * #claim}. The table survives a restart of the process. Only one thread may call these methods.
  */
 public interface Shadows {
 
     /**
-     * Stores flows of a peer as shadows. Two flows with the same addresses and ports but different targets or splices
-     * are different connections, and the one that was confirmed later wins.
+     * Stores replicas of a peer's flows. If a stored flow has the same addresses and ports but a different target or
+     * TCP sequence offset, the two are different connections, and the one that was established later wins.
      *
-     * <p>Otherwise an existing shadow is replaced, even if another peer owns it. A flow that this node owns itself
-     * is kept if its idle time is less than the record's, or less than two seconds. If not, this node gives it up, and
-     * it becomes the peer's shadow.
+     * <p>For the same connection, an existing replica is replaced, even if it came from another peer. If this node
+     * forwards the connection itself, it keeps its flow if that has been idle for less than two seconds, or for less
+     * time than the peer's. Otherwise this node's flow becomes a replica of the peer's.
      */
     Result put(NodeId owner, List<FlowRecord> flows);
 
-    /** Removes the given shadows if this owner has them; ignores all others. */
+    /** Removes the replicas of these flows. Replicas that belong to a different peer are left alone. */
     void remove(NodeId owner, List<FlowRecord> flows);
 
     /**
-     * Changes the owner of shadows to another node that forwards the same flows. Ignores flows that {@code from} does
-     * not own here or that have another target or splice.
+     * Reassigns replicas from one peer to another peer that forwards the same flows. A replica is left alone if it does
+     * not belong to {@code from}, or if its target or TCP sequence offset differs.
      */
     void handOver(NodeId from, NodeId to, List<FlowRecord> flows);
 
     /**
-     * Removes this owner's shadows that match. Walks over all shadows. The predicate may call {@link #handOver} for
-     * shadows that it has seen.
-     *
-     * @return the number of removed shadows
+     * Scans all replicas, and removes those of this peer that match the predicate. The predicate may call {@link
+     * #handOver} for replicas that it has already seen. Returns the number of removed replicas.
      */
     long removeIf(NodeId owner, Predicate<FlowRecord> gone);
 
     /**
-     * Turns matching shadows of this owner into this node's own flows, because the owner is gone. Each starts with its
-     * full timeout and causes an opened event. If this node already owns the flow, only the shadow is removed.
-     *
-     * @return number of flows that this node took over
+     * Takes over the matching flows of a peer that is gone, by turning their replicas into this node's own flows. Each
+     * flow starts with its full timeout and causes an open event. If this node already has the flow, the replica is
+     * just removed. Returns the number of flows that were taken over.
      */
     long claim(NodeId owner, Predicate<FlowRecord> mine);
 
-    /**
-     * Drops all shadows of an owner that will not return.
-     *
-     * @return number of dropped shadows
-     */
+    /** Removes all replicated flows of a peer that will not return, and returns their number. */
     long forget(NodeId owner);
 
-    /** All owners of shadows, including shadows stored by an earlier process. */
+    /** Returns all peers that have replicated flows here, including flows stored before this process started. */
     Set<NodeId> owners();
 
     /**
-     * The {@link OwnFlows#table} id that the owner's shadows belong to, as last set by {@link #noteTable}, possibly in
-     * an earlier process. Empty if it was never set.
+     * Returns the id of the peer's flow table from which its replicas came, as recorded by {@link #noteTable}. The
+     * value survives a restart. Empty if it was never recorded.
      */
     OptionalLong table(NodeId owner);
 
-    /** Records the owner's table id. Must be called before the owner's first shadow is stored. */
+    /** Records the id of a peer's flow table. Call this before storing the peer's first replicated flow. */
     void noteTable(NodeId owner, long table);
 
-    /** Number of this owner's shadows. */
+    /** Returns the number of flows that are replicated from this peer. */
     long count(NodeId owner);
 
-    /** Number of all shadows. */
+    /** Returns the number of flows that are replicated from all peers. */
     long size();
 
-    /** The maximum number of shadows. */
+    /** Returns the maximum number of replicated flows. */
     long capacity();
 
     /**
      * The result of {@link #put}.
      *
-     * @param stored the number of flows that are now the peer's shadows, including those that this node gave up
-     * @param kept the flows that this node keeps as its own
+     * @param stored the number of flows that were stored as replicas, including flows that this node gave up
+     * @param kept the flows that were not stored, because this node keeps forwarding them itself
      * @param refused the flows that did not fit into the table
      * @param unknown the stored flows whose target or proxy is not configured here
      */

@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One walk over this node's flow table, which sends the flows to every peer that needed some when it began. The slowest
- * peer sets the pace; a peer that accepts nothing for five seconds is dropped from the walk. Each walk also corrects
- * the {@link OwnFlowIndex}.
+ * One scan of this node's flow table, which sends the flows to all peers that had requested some when the scan began.
+ * The slowest peer sets the pace, but a peer that accepts nothing for five seconds is dropped from the scan. Each scan
+ * also corrects the {@link OwnFlowIndex}.
  */
 final class TableSync implements AutoCloseable {
 
@@ -17,7 +17,6 @@ final class TableSync implements AutoCloseable {
     private final List<OutgoingStream> peers;
     private long lastSlice;
 
-    /** @param peers the peers that need flows; may be empty */
     TableSync(OwnFlows own, OwnFlowIndex carried, List<OutgoingStream> peers, long now) {
         carried.begin();
         peers.forEach(peer -> peer.begin(now));
@@ -27,11 +26,7 @@ final class TableSync implements AutoCloseable {
         this.lastSlice = now;
     }
 
-    /**
-     * Sends the next batch of flows, if every peer's send window has space.
-     *
-     * @return whether the walk continues
-     */
+    /** Sends the next batch of flows, if every peer's send window has space. Returns false once the scan is done. */
     boolean step(long now) {
         peers.removeIf(peer -> !peer.isSyncing());
         if (!peers.stream().allMatch(OutgoingStream::hasRoom)) {
@@ -59,7 +54,7 @@ final class TableSync implements AutoCloseable {
         return more;
     }
 
-    /** Whether the walk only corrects the index. */
+    /** Whether no peer receives flows from this scan, so that it only corrects the {@link OwnFlowIndex}. */
     boolean hasNoPeers() {
         return peers.isEmpty();
     }

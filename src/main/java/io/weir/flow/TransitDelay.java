@@ -1,8 +1,8 @@
 package io.weir.flow;
 
 /**
- * Estimates how late a frame arrived. The sender's clock has an unknown offset, so the delay is measured against the
- * fastest frame so far. To allow for clock drift, that baseline is raised by 1/10,000 of the elapsed time.
+ * Estimates a frame's network delay. The offset of the sender's clock is unknown, so the delay is measured relative to
+ * the fastest frame so far. To allow for clock drift, that baseline rises by 1/10,000 of the elapsed time.
  */
 final class TransitDelay {
 
@@ -15,9 +15,9 @@ final class TransitDelay {
     private long sender;
 
     /**
-     * @param sent low 32 bits of the sender's clock, in milliseconds
-     * @param now this node's clock, in milliseconds
-     * @return delay in milliseconds
+     * Returns a frame's estimated delay. All times are in milliseconds.
+     *
+     * @param sent the low 32 bits of the sender's clock when it sent the frame
      */
     long of(int sent, long now) {
         if (!begun) {

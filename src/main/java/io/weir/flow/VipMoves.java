@@ -10,17 +10,18 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Moves idle TCP connections with their VIP. Other connections move with their next packet. Without this, idle ones would stay with
- * the former master, and the limits and commands of the new master would miss them.
+ * Transfers idle TCP connections to the node that their VIP has moved to. Active connections move by themselves with
+ * their next packet. Idle ones would stay with the old node, where the new node's limits and commands would miss them.
  *
- * <p>A node that gains an address claims the flows to that address. A node that loses one probes its idle flows, and the answers move
- * them to the node that has the traffic now. That also covers a routed VIP, where only a gateway's address moves.
+ * <p>A node that gains an address takes over the flows to that address. A node that loses an address probes its idle
+ * flows, and the replies move each flow to the node that now gets the traffic. The probes also handle a routed VIP, for
+ * which only a gateway address moves.
  */
 final class VipMoves {
 
     /**
-     * The delay after a move. Neighbours must learn of it, and the former owner gives up a flow only after two idle
-     * seconds; see {@link ReplicatedFlows}.
+     * How long to wait after a VIP has moved before taking over its flows. Neighbours need time to learn of the move,
+     * and the previous node gives up a flow only after the flow has been idle there for two seconds.
      */
     static final Duration DELAY = Duration.ofSeconds(3);
 
@@ -36,7 +37,7 @@ final class VipMoves {
         this.shadows = shadows;
     }
 
-    /** @param current all addresses of this host that could be VIPs. The first call does not count as a move */
+    /** Records this host's addresses that could be VIPs. Any difference from the previous call counts as a move. */
     void update(Set<IpAddress> current, long now) {
         Set<IpAddress> before = addresses.orElse(current);
         addresses = Optional.of(current);
@@ -64,7 +65,7 @@ final class VipMoves {
         }
     }
 
-    /** Whether a flow moves here with its VIP. Closed ones stay with their owner, so that only one node logs them. */
+    /** Whether to take over a flow to a newly gained VIP. Closed flows are skipped, so that only one node logs them. */
     private boolean hasMovedHere(FlowRecord flow) {
         return flow.protocol() == Protocol.TCP
                 && flow.closeFlags().isOpen()

@@ -4,8 +4,8 @@ import io.weir.policy.Fnv1a;
 import java.util.Arrays;
 
 /**
- * A digest of a set in 64 buckets. Each bucket is the XOR of its members' fingerprints, so adding and removing a member
- * is the same operation.
+ * A digest of a set, divided into 64 buckets. Each bucket stores the XOR of its elements' hashes, so the same operation
+ * both adds and removes an element.
  */
 final class Buckets {
 
@@ -28,12 +28,12 @@ final class Buckets {
         return (int) (keyFingerprint >>> 58);
     }
 
-    /** Adds a member to the set, or removes it if it is present. */
+    /** Adds an element to the digest, or removes the element if it is already present. */
     void toggle(int bucket, long fingerprint) {
         fingerprints[bucket] ^= fingerprint;
     }
 
-    /** A mask with one bit for each bucket that differs. */
+    /** Compares two digests, and returns a mask with one bit set for each bucket that differs. */
     long difference(Buckets other) {
         long mask = 0;
         for (int i = 0; i < COUNT; i++) {
@@ -60,7 +60,7 @@ final class Buckets {
         return Arrays.hashCode(fingerprints);
     }
 
-    /** Hashes bytes to a fingerprint. Its upper bits choose the bucket. */
+    /** Returns a 64-bit hash of the bytes. The upper bits of the hash select the bucket. */
     static long fingerprint(byte[] bytes, int length) {
         return Fnv1a.mix(Fnv1a.hash(bytes, length));
     }

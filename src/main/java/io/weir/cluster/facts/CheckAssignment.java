@@ -14,9 +14,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Divides the health checks among the nodes, if each target is to be checked by only some of them. A node shares the
- * work only with peers that report the same targets, checks and number of checkers. Any other node checks everything
- * itself, and no node relies on it.
+ * Divides the health checks among the nodes, if the configuration limits how many nodes check each target. Only nodes
+ * with the same targets, checks and limit divide the work among themselves. A node whose configuration differs runs all
+ * of its checks itself.
  */
 final class CheckAssignment {
 
@@ -27,7 +27,7 @@ final class CheckAssignment {
     private Map<ProxyTarget, HealthCheck> checks = Map.of();
     private long fingerprint = NOT_SHARED;
 
-    /** The fingerprint of each live peer's checks, as the peer reported it. */
+    /** The hash of each live peer's health check configuration, as reported by that peer. */
     private final Map<NodeId, Long> peers = new TreeMap<>();
 
     private Map<ProxyTarget, Set<NodeId>> elsewhere = Map.of();
@@ -38,17 +38,13 @@ final class CheckAssignment {
         this.checkers = checkers;
     }
 
-    /** Returns whether {@link #fingerprint} has changed and must be sent to the peers. */
+    /** Sets how many nodes check each target. Returns whether {@link #fingerprint} has changed. */
     boolean setCheckers(OptionalInt other) {
         checkers = other;
         return updateFingerprint();
     }
 
-    /**
-     * Sets the checks of all configured targets, including those that peers run.
-     *
-     * @return whether {@link #fingerprint} has changed and must be sent to the peers
-     */
+    /** Sets the health checks of all configured targets. Returns whether {@link #fingerprint} has changed. */
     boolean setChecks(Map<ProxyTarget, HealthCheck> all) {
         checks = Map.copyOf(all);
         return updateFingerprint();
@@ -64,14 +60,14 @@ final class CheckAssignment {
         return fingerprint != before;
     }
 
-    /** Hashes a check's text form, because hash codes of records and enums differ between processes. */
+    /** Hashes a health check as text, because the hashCode of records and enums differs between processes. */
     private static long fingerprint(ProxyTarget target, HealthCheck check) {
         byte[] text =
                 (target.proxy() + "\n" + target.endpoint() + "\n" + check.identity()).getBytes(StandardCharsets.UTF_8);
         return Buckets.fingerprint(text, text.length);
     }
 
-    /** A hash of this node's checks. Only nodes with the same hash divide the checks among themselves. */
+    /** Returns a hash of the health check configuration. Only nodes with the same hash divide their checks. */
     long fingerprint() {
         return fingerprint;
     }
@@ -80,17 +76,16 @@ final class CheckAssignment {
         return fingerprint != NOT_SHARED;
     }
 
-    /** @return whether the peer's fingerprint has changed */
+    /** Records the hash of a peer's health check configuration, and returns whether that hash has changed. */
     boolean peerReported(NodeId peer, long other) {
         return !Long.valueOf(other).equals(peers.put(peer, other));
     }
 
-    /** Forgets a peer that died, or that restarted and will report again. */
     void forget(NodeId peer) {
         peers.remove(peer);
     }
 
-    /** @return whether {@link #elsewhere} has changed */
+    /** Recomputes which nodes check each target. Returns whether the result of {@link #elsewhere} has changed. */
     boolean reassign() {
         Map<ProxyTarget, Set<NodeId>> before = elsewhere;
         Set<NodeId> nodes = nodes();
@@ -107,7 +102,7 @@ final class CheckAssignment {
         return !elsewhere.equals(before);
     }
 
-    /** The nodes that divide the checks, this one included. */
+    /** Returns this node and the peers with which it divides the health checks. */
     private Set<NodeId> nodes() {
         Set<NodeId> nodes = new TreeSet<>();
         nodes.add(self);
@@ -119,17 +114,16 @@ final class CheckAssignment {
         return nodes;
     }
 
-    /** The target's health check; empty if it has none. */
     Optional<HealthCheck> check(ProxyTarget target) {
         return Optional.ofNullable(checks.get(target));
     }
 
-    /** The targets that only other nodes check, each with the nodes that check it. */
+    /** Maps each target that this node does not check to the peers that do check it. */
     Map<ProxyTarget, Set<NodeId>> elsewhere() {
         return elsewhere;
     }
 
-    /** Whether a live peer checks a target. If that is unknown, as when the peer does not divide checks, true. */
+    /** Whether a live peer runs health checks on a target. Also returns true if this node cannot tell. */
     boolean mayCheck(NodeId peer, ProxyTarget target) {
         Set<NodeId> nodes = nodes();
         return !checks.containsKey(target)

@@ -17,12 +17,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
-/** Lists the decisions that are in effect on this node. They are sent to the peers when sharing is enabled. */
+/** Lists this node's current check results, open circuits and drains, to send to peers when sharing is enabled. */
 final class CurrentDecisions {
 
     private CurrentDecisions() {}
 
-    /** The decisions of these kinds, except drains and open circuits that the cluster already has in effect. */
+    /** Lists this node's decisions of the given kinds, except drains and open circuits that peers already know. */
     static List<Decision> unreported(Conditions conditions, Set<SharedFact.Kind> kinds, FactStore store) {
         return of(conditions).stream()
                 .filter(decision -> kinds.contains(decision.kind()))
@@ -61,8 +61,8 @@ final class CurrentDecisions {
     }
 
     /**
-     * Turns the operator's unshared decisions into facts. These get the oldest possible timestamp, so that they never
-     * revive a decision that a peer has undone.
+     * Converts the operator's drains, open circuits and health overrides to the form that is shared with peers. They
+     * get the oldest possible timestamp, so that they cannot override a later cancellation on a peer.
      */
     static Map<FactKey, SharedFact> asOldestFacts(Conditions conditions, NodeId self) {
         HybridTime first = new HybridTime(0, 0, self);

@@ -3,15 +3,9 @@ package io.weir.cluster.facts;
 import io.weir.model.NodeId;
 import io.weir.policy.Decision;
 
-/**
- * A target whose health check has different results on this node and on a peer.
- *
- * @param here this node's result
- * @param there the peer's result
- */
+/** A target's conflicting health check results on this node ({@code here}) and on a peer ({@code there}). */
 public record Disagreement(Decision.Checked here, NodeId peer, Decision.Checked there) {
 
-    /** A one-line description for the operator. */
     public String text(String peerName) {
         return "nodes disagree on target " + here.target() + ": it is " + words(here) + " here and " + words(there)
                 + " on "

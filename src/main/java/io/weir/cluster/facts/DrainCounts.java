@@ -42,7 +42,7 @@ final class DrainCounts {
         }
     }
 
-    /** Sets this node's count, and returns the message for the peers; empty if the target is not drained. */
+    /** Records this node's connection count for a target. Returns the message to send, if the target is drained. */
     Optional<Count> own(ProxyTarget target, long connections) {
         return Optional.ofNullable(targets.get(target)).map(counts -> {
             counts.own = Optional.of(connections);
@@ -50,7 +50,7 @@ final class DrainCounts {
         });
     }
 
-    /** @return whether the count belongs to the current drain and has changed */
+    /** Records a peer's connection count. Returns true if the count is for the current drain and has changed. */
     boolean update(NodeId peer, Count count) {
         Counts counts = targets.get(count.target());
         return counts != null
@@ -58,7 +58,6 @@ final class DrainCounts {
                 && !Long.valueOf(count.connections()).equals(counts.peers.put(peer, count.connections()));
     }
 
-    /** This node's counts for all drained targets. */
     List<Count> own() {
         return targets.entrySet().stream()
                 .flatMap(entry -> entry.getValue().own.stream()
@@ -81,7 +80,6 @@ final class DrainCounts {
         return new TreeSet<>(targets.keySet());
     }
 
-    /** Forgets targets whose drain is no longer known. */
     void retain(Predicate<ProxyTarget> known) {
         targets.keySet().removeIf(known.negate());
     }

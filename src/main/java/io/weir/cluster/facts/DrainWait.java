@@ -16,16 +16,16 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Tracks the nodes that a drain must wait for, and how many connections each has left. Sends this node's counts to the
- * peers and receives theirs.
+ * Tracks the nodes that a drain must wait for, and how many connections each node has left. Sends this node's
+ * connection counts to the peers and receives their counts.
  *
- * <p>The connections of a dead or departed node are still open, but a live node counts one only after claiming it or
- * receiving its packets. So a drain keeps using the absent node's last count until all of its replicated flows here are
- * claimed, and for a hold time after that.
+ * <p>When a node dies or leaves, its connections stay open, but no other node counts them until it takes them over. A
+ * drain therefore keeps using the absent node's last count until all of that node's flows have been taken over, and for
+ * a grace period after that.
  */
 public final class DrainWait {
 
-    /** The minimum hold time. Peers need it to declare a node dead and to report the flows that they claimed. */
+    /** The minimum time for which a drain waits for a dead peer, so that other nodes can take over its flows. */
     static final long MIN_HOLD_MS = 10_000;
 
     private boolean isShared;
@@ -34,20 +34,17 @@ public final class DrainWait {
     private final FactListener listener;
     private final DrainCounts drainCounts = new DrainCounts();
 
-    /** The peers that are up, and whether each shares drains. */
+    /** Maps each live peer to whether it shares its drains with the cluster. */
     private final Map<NodeId, Boolean> living = new TreeMap<>();
 
-    /** Dead or departed peers that shared drains, each with the time at which drains stop waiting for it. */
+    /** Maps each dead or departed peer to the time at which drains stop waiting for its connections. */
     private final Map<NodeId, Long> departed = new TreeMap<>();
 
     private Set<NodeId> participants = Set.of();
     private long holdMs = MIN_HOLD_MS;
     private Predicate<NodeId> isHeld = _ -> false;
 
-    /**
-     * @param isShared whether this node shares drains
-     * @param isClaimed whether other nodes claim the connections of a dead node
-     */
+    /** @param isClaimed whether the surviving nodes take over the connections of a dead node */
     DrainWait(boolean isShared, boolean isClaimed, FactNetwork network, FactListener listener) {
         this.isShared = isShared;
         this.isClaimed = isClaimed;
@@ -55,7 +52,7 @@ public final class DrainWait {
         this.listener = listener;
     }
 
-    /** @param drains whether this node shares drains from now on */
+    /** Enables or disables sharing drains with the peers. */
     void share(boolean drains) {
         isShared = drains;
         if (!isShared) {
@@ -64,17 +61,17 @@ public final class DrainWait {
         reportParticipants();
     }
 
-    /** Sets how often nodes count connections, and extends the hold time so that claimed ones get counted. */
+    /** Makes drains wait for a dead peer for at least two counting intervals, so that its flows are recounted. */
     public void drainCountInterval(Duration interval) {
         holdMs = Math.max(MIN_HOLD_MS, 2 * interval.toMillis());
     }
 
-    /** @param held tests whether this node has replicated flows of a peer that are still unclaimed */
+    /** Sets the test for whether a peer has replicated flows here that no live node has taken over yet. */
     public void unclaimedFlows(Predicate<NodeId> held) {
         isHeld = held;
     }
 
-    /** Restores an earlier process's drains. They wait for each former peer until it is up or the hold time ends. */
+    /** Restores drains after a restart. The drains wait for each former peer until it joins or a timeout expires. */
     void restore(Set<NodeId> peers, Conditions conditions, long now) {
         participants = peers;
         if (isShared) {
@@ -86,7 +83,7 @@ public final class DrainWait {
                         (target, drain) -> counted(Map.of(target, drain.course().current())));
     }
 
-    /** A peer is up, possibly after a restart. It has not yet reported what it shares. */
+    /** Adds a peer that joined or restarted. The peer is assumed to share drains until it reports otherwise. */
     void up(NodeId id) {
         living.put(id, true);
         departed.remove(id);
@@ -104,7 +101,7 @@ public final class DrainWait {
         gone(id, now + holdMs);
     }
 
-    /** Handles a clean shutdown. Drains wait longer, because the peer's connections are claimed only after a delay. */
+    /** Handles a peer's clean shutdown. Drains wait longer than after a crash, as its flows are taken over later. */
     void left(NodeId id, long now) {
         gone(id, now + Replication.ABSENCE.toMillis() + holdMs);
     }
@@ -131,9 +128,7 @@ public final class DrainWait {
         drainCounts.forget(id).forEach(this::reportDrainCounts);
     }
 
-    /**
-     * Tracks the current drain of a target. If the target is not configured here, this node reports zero connections.
-     */
+    /** Tracks a target's current drain. If the target is not configured here, reports zero connections to peers. */
     void follow(ProxyTarget target, Drain drain, boolean isConfigured) {
         drainCounts.follow(target, drain);
         if (!isConfigured) {
@@ -141,7 +136,7 @@ public final class DrainWait {
         }
     }
 
-    /** Sets this node's remaining connections to drained targets, and sends them to the peers. */
+    /** Records how many connections this node still has to each drained target, and sends the counts to the peers. */
     public void counted(Map<ProxyTarget, Long> remaining) {
         List<Count> counts = new ArrayList<>();
         new TreeMap<>(remaining)
@@ -152,7 +147,6 @@ public final class DrainWait {
         }
     }
 
-    /** Records a peer's remaining connections to drained targets. */
     void received(NodeId from, List<Count> counts) {
         for (Count count : counts) {
             if (drainCounts.update(from, count)) {
@@ -161,7 +155,7 @@ public final class DrainWait {
         }
     }
 
-    /** Sends the counts to all peers again, because some may have been lost. */
+    /** Resends this node's connection counts to all peers, in case earlier messages were lost. */
     void repeat(Predicate<ProxyTarget> isKnown, Predicate<ProxyTarget> isConfigured) {
         drainCounts.retain(isKnown);
         drainCounts.drained().stream().filter(isConfigured.negate()).forEach(target -> drainCounts.own(target, 0));

@@ -15,13 +15,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/**
- * Passes the results of the fact exchange to the engine and the health checks.
- *
- * @param names gives each node's display name
- * @param engine receives the updates
- * @param checks supplies this node's health checks
- */
+/** Passes the target state that was received from peers to the engine and to this node's health checks. */
 public record EngineFactListener(
         NodeId self, Function<NodeId, String> names, Consumer<ClusterUpdate> engine, Supplier<LocalChecks> checks)
         implements FactListener {

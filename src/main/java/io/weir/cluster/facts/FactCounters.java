@@ -4,7 +4,7 @@ import io.weir.flow.Frames;
 import io.weir.policy.FactCounts;
 import java.util.function.Consumer;
 
-/** Counts the events of the fact exchange. It also parses frames, in order to count the malformed ones. */
+/** Keeps statistics about the exchange of target state. Frames are parsed here, so that malformed ones are counted. */
 final class FactCounters {
 
     long said;
@@ -18,7 +18,7 @@ final class FactCounters {
     private long otherVersion;
 
     /**
-     * Reads a frame and passes it to the handler. A frame of another version is counted and dropped.
+     * Parses a frame and passes it to the handler. A frame with an unknown protocol version is counted and dropped.
      *
      * @return false if the frame is malformed
      */
@@ -38,7 +38,7 @@ final class FactCounters {
         return true;
     }
 
-    /** Counts a fact that did not fit into the store, and returns the outcome. */
+    /** Increments a counter if the outcome says that the store was full. Returns the outcome unchanged. */
     FactStore.Outcome count(FactStore.Outcome outcome) {
         noRoom += outcome == FactStore.Outcome.NO_ROOM ? 1 : 0;
         return outcome;

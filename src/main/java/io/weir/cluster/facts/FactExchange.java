@@ -23,12 +23,12 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
 /**
- * Keeps the facts of all nodes equal. Decides which facts apply here and when the {@link FactSender} sends them. Facts
- * about targets that are not configured here are kept for other nodes. Not thread-safe.
+ * Synchronizes facts (the health, circuit and drain state of targets) between all nodes. Facts about targets that are
+ * not configured on this node are stored too, so that they can be passed on to other nodes. Not thread-safe.
  */
 public final class FactExchange {
 
-    /** The time to wait for answers to digests that were sent earlier and may still be in flight. */
+    /** The time allowed for peers to answer the synchronization requests that are still in flight. */
     private static final long ANSWER_MS = 1_000;
 
     private final NodeId self;
@@ -45,10 +45,10 @@ public final class FactExchange {
     private final FactCounters counters = new FactCounters();
     private long nextExchange;
 
-    /** The earliest time at which failed checks are reported again, after health sharing was switched back on. */
+    /** When to resend this node's failed health checks, after sharing of health results was enabled again. */
     private long repeatFailuresAt = Long.MAX_VALUE;
 
-    /** @param interval the time between two digest comparisons */
+    /** @param interval the time between two periodic synchronizations with a peer */
     public FactExchange(
             NodeId self,
             Sync sync,
@@ -73,8 +73,8 @@ public final class FactExchange {
     }
 
     /**
-     * Restores the facts of an earlier process; call this first. They keep their timestamps, so later decisions of
-     * peers win. The engine receives them at the first call of {@link #configured}.
+     * Restores the target state saved before a restart, with its original timestamps, so that later decisions of peers
+     * win. Call this method first. The engine receives the state at the first call of {@link #configured}.
      *
      * @param draining the peers that drains were waiting for
      */
@@ -92,24 +92,23 @@ public final class FactExchange {
         drains.restore(draining, conditions, clock.now());
     }
 
-    /** The facts that must survive a restart. Health is not among them, because it is checked again. */
+    /** Returns the target state to save across a restart. Health is omitted, because targets are checked again. */
     public Map<FactKey, SharedFact> lasting() {
         return store.facts(key -> key.kind() != Kind.HEALTH && shared.contains(key.kind()));
     }
 
-    /** Sets the targets that are configured here. */
     public void configured(Set<ProxyTarget> targets, ClockReading clock) {
         Map<FactKey, SharedFact> joined = store.configured(targets, clock.now());
         decided(local.withdrawn(target -> !targets.contains(target)), clock);
         learned(joined);
     }
 
-    /** Starts the timeout after which a node that has found no peer counts as ready. */
+    /** Starts the timer after which this node reports that it is ready even if it has found no peer. */
     public void start(ClockReading clock) {
         peers.start(clock.now());
     }
 
-    /** Sends this node's decisions to the peers, if their kind is shared and they change the cluster's facts. */
+    /** Sends this node's decisions about targets to the peers, if they change state that the cluster shares. */
     public void decided(List<Decision> decisions, ClockReading clock) {
         Set<FactKey> keys = new TreeSet<>();
         Map<FactKey, SharedFact> standing = new TreeMap<>();
@@ -123,10 +122,10 @@ public final class FactExchange {
             }
         }
         publish(keys, clock);
-        learned(standing); // also unchanged facts, because the cluster's fact may overrule the decision
+        learned(standing); // the cluster's state may overrule a local decision, so pass it to the engine
     }
 
-    /** Shares the operator's health overrides. An empty value releases an override. */
+    /** Sends the operator's health overrides to the peers. An empty value removes a target's override. */
     public void forced(Map<ProxyTarget, Optional<Boolean>> overrides, ClockReading clock) {
         if (!shared.contains(Kind.FORCED)) {
             return;
@@ -138,18 +137,18 @@ public final class FactExchange {
         });
         facts.entrySet().removeIf(entry -> !put(entry.getKey(), entry.getValue(), clock));
         publish(facts.keySet(), clock);
-        learned(facts); // supersedes any older fact that is still queued for the engine
+        learned(facts); // replaces any older override that is still queued for the engine
     }
 
-    /** Stores a fact. Returns false if the target is not configured here and the store is full. */
+    /** Stores a target's state. Returns false if the store has no space for another unconfigured target. */
     private boolean put(FactKey key, SharedFact fact, ClockReading clock) {
         return counters.count(store.put(key, fact, 0, clock.now())) != FactStore.Outcome.NO_ROOM;
     }
 
     /**
-     * Shares an operator's decision, which overrides all facts and checks, including this node's.
+     * Sends an operator's decision about a target to all nodes, where it overrides the current state and health checks.
      *
-     * @return false if this kind is not shared, or if the target is not configured here and the store is full
+     * @return false if this kind of state is not shared, or if the store has no space for an unconfigured target
      */
     public boolean broadcast(Decision decision, ClockReading clock) {
         FactKey key = new FactKey(decision.target(), decision.kind());
@@ -169,7 +168,6 @@ public final class FactExchange {
         sender.spread(keys, clock);
     }
 
-    /** The drains' connection counts, which this node exchanges with its peers. */
     public DrainWait drains() {
         return drains;
     }
@@ -180,10 +178,11 @@ public final class FactExchange {
     }
 
     /**
-     * Changes which kinds of facts are shared. For a removed kind, the peers' facts no longer apply here. For an added
-     * kind, this node sends its current decisions and applies the peers' facts.
+     * Changes which kinds of target state (health, circuits, drains) are shared. If a kind is disabled, the peers'
+     * state of that kind no longer applies here. If a kind is enabled, this node sends its own state and applies the
+     * peers'.
      *
-     * @param own supplies this node's conditions; read after sharing has started, so that no decision is missed
+     * @param own supplies this node's target state; called after sharing has started, so that no change is missed
      */
     public void share(Sync sync, Supplier<Conditions> own, ClockReading clock) {
         SharedKinds.Change change = shared.update(sync);
@@ -222,7 +221,7 @@ public final class FactExchange {
         reportHealthy(clock);
     }
 
-    /** Whether to report healthy targets too. If checks are divided, some nodes have no result of their own. */
+    /** Whether to send healthy results to peers. Peers need them if not every node checks every target. */
     private boolean reportsHealthy() {
         return trust.isShared() && peers.isReady();
     }
@@ -233,7 +232,6 @@ public final class FactExchange {
         }
     }
 
-    /** Adds a peer that joined or restarted. */
     public void up(NodeId id, ClockReading clock) {
         peers.up(id);
         trust.forget(id);
@@ -241,13 +239,13 @@ public final class FactExchange {
         drains.up(id);
     }
 
-    /** Removes a dead peer. Other nodes may now overrule its health reports, and they claim its connections. */
+    /** Removes a dead peer. The surviving nodes may overrule its health reports and take over its connections. */
     public void died(NodeId id, ClockReading clock) {
         drains.died(id, clock.now());
         gone(id);
     }
 
-    /** Like {@link #died}, but the peer's connections are claimed only if it does not return. */
+    /** Removes a peer that shut down cleanly. Its connections are taken over only if it does not return soon. */
     public void left(NodeId id, ClockReading clock) {
         drains.left(id, clock.now());
         gone(id);
@@ -258,7 +256,7 @@ public final class FactExchange {
         trust.gone(id);
     }
 
-    /** Call this several times a second. */
+    /** Runs the periodic work. Call this several times a second. */
     public void tick(ClockReading clock) {
         sender.askSilent(clock);
         drains.tick(clock.now());
@@ -268,11 +266,11 @@ public final class FactExchange {
             store.sweep(clock.now());
             sender.askAny(clock);
             drains.repeat(target -> store.get(new FactKey(target, Kind.DRAIN)).isPresent(), store::isConfigured);
-            // Repeat all facts, because the engine may have missed some during a configuration change.
+            // Resend all state to the engine, which may have missed updates during a configuration change.
             learned(store.configuredFacts(_ -> true));
         }
         if (clock.now() >= repeatFailuresAt && peers.unsynced().isEmpty()) {
-            // Report failures again: a peer overrules one that arrives before it learns that this node shares health.
+            // Resend failed checks, because peers overrule them until they learn that this node shares health.
             repeatFailuresAt = Long.MAX_VALUE;
             decided(conflicts.overruledFailures(), clock);
         }
@@ -282,7 +280,7 @@ public final class FactExchange {
         }
     }
 
-    /** Compares digests with all peers now. The comparison is complete when {@link #undrawn} is empty. */
+    /** Starts to synchronize target state with all peers. This is finished when {@link #undrawn} is empty. */
     public void exchangeWithAll(ClockReading clock) {
         peers.resetSynced();
         sender.askAll(clock);
@@ -301,7 +299,7 @@ public final class FactExchange {
         });
     }
 
-    /** Handles a peer's frame; returns false if it is malformed. Ignores a peer that is not up yet; it will retry. */
+    /** Handles a frame, and returns false if it is malformed. A sender that has not joined yet is ignored. */
     public boolean received(NodeId from, byte[] frame, ClockReading clock) {
         return counters.read(frame, content -> {
             if (peers.isUp(from)) {
@@ -366,14 +364,14 @@ public final class FactExchange {
     }
 
     /**
-     * Whether the facts of all peers have been fetched once since the start, or no peer was found. Until then, the node
-     * does not know which targets are drained. Once true, it stays true.
+     * Whether this node has fetched the target state from all peers once, or has found no peer. Until then, the node
+     * does not know which targets are drained. Once the result is true, it stays true.
      */
     public boolean isReady() {
         return peers.isReady();
     }
 
-    /** The peers whose facts have not been fetched since they came up, or since {@link #exchangeWithAll}. */
+    /** Returns the peers that this node has not synchronized with since they joined or {@link #exchangeWithAll} ran. */
     public Set<NodeId> undrawn() {
         return peers.unsynced();
     }
@@ -387,7 +385,7 @@ public final class FactExchange {
         return store.get(key);
     }
 
-    /** All facts, including those about targets that are not configured here. */
+    /** Returns all shared target state, including that of targets that only other nodes have configured. */
     public Map<FactKey, SharedFact> facts() {
         return store.facts(_ -> true);
     }

@@ -9,10 +9,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The messages of the fact exchange.
+ * The messages with which two nodes synchronize their facts (the health, circuit and drain state of targets).
  *
  * <pre>
- * asks                              answers
+ * requesting node                   responding node
  * DIGEST of all its facts       →
  *                               ←   FACTS of the buckets that differ, WANTED for the same buckets, DONE
  * FACTS                         →
@@ -29,23 +29,25 @@ sealed interface FactFrame {
     }
 
     /**
-     * A fact with its age, which decides when a fact expires if no node has its target configured.
+     * A target's shared state, with an age that makes the state expire once no node has the target configured.
      *
      * @param ageMs the time since any node was known to have the target configured; 0 if the sender has it configured
      */
     record AgedFact(FactKey key, SharedFact fact, long ageMs) {}
 
     /**
-     * @param buckets the digest of all facts
+     * Starts a synchronization of facts, which are the shared health, circuit and drain states of targets.
+     *
+     * @param buckets the hashes of the sender's facts
      * @param kinds the kinds of facts that the sender shares
-     * @param checks the fingerprint of the sender's health checks, or 0 if it does not divide them with other nodes
-     * @param unconfirmed the keys of facts whose targets the sender has not configured. A receiver that has such a
-     *     target sends the fact back with age 0, so that it does not expire
+     * @param checks a hash of the sender's health check configuration, or 0 if the sender runs all checks itself
+     * @param unconfirmed the facts that will expire because the sender does not have their targets configured. A
+     *     receiver that has such a target renews the fact by sending it back with age 0
      */
     record Digest(Buckets buckets, Set<SharedFact.Kind> kinds, long checks, List<FactKey> unconfirmed)
             implements FactFrame {
         public Digest {
-            // Earlier versions refuse a digest with a kind that they do not know.
+            // Leave out the kind FORCED, because earlier versions do not know it and would reject the message.
             kinds = kinds.stream()
                     .filter(kind -> kind != SharedFact.Kind.FORCED)
                     .collect(Collectors.toUnmodifiableSet());
@@ -55,17 +57,17 @@ sealed interface FactFrame {
         }
     }
 
-    /** @param buckets a mask with one bit for each bucket whose facts are requested */
+    /** Requests the entries of some hash buckets. The mask has one bit for each bucket. */
     record Wanted(long buckets) implements FactFrame {}
 
     /**
-     * Ends the answer to a digest.
+     * Ends the response to a {@link Digest}.
      *
-     * @param checks the fingerprint from that digest, so that the asking node can tell if its checks have changed since
+     * @param checks a copy of {@link Digest#checks}, which tells the requester whether the response is outdated
      */
     record Done(long checks) implements FactFrame {}
 
-    /** The results of the sender's checks that differ from the cluster's facts. */
+    /** The sender's health check results that contradict the health that the cluster has agreed on. */
     record Results(List<Decision.Checked> all) implements FactFrame {}
 
     /** The sender's remaining connections to drained targets. */
@@ -75,6 +77,6 @@ sealed interface FactFrame {
         }
     }
 
-    /** @param drain the start time of the drain, which identifies it */
+    /** @param drain the start time of the drain, which serves as the drain's id */
     record Count(ProxyTarget target, HybridTime drain, long connections) {}
 }

@@ -3,7 +3,7 @@ package io.weir.cluster.facts;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.SharedFact;
 
-/** Identifies a fact. There is one fact for each key, merged from the facts of all nodes. */
+/** Identifies one kind of shared state, such as health, of one target. The cluster has one value for each key. */
 public record FactKey(ProxyTarget target, SharedFact.Kind kind) implements Comparable<FactKey> {
 
     @Override

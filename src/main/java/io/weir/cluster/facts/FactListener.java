@@ -8,10 +8,10 @@ import io.weir.policy.SharedFact.Kind;
 import java.util.Map;
 import java.util.Set;
 
-/** Receives the results of the fact exchange. Called from within {@link FactExchange}; must not block. */
+/** Receives the target state that {@link FactExchange} has synchronized with the peers. No method may block. */
 public interface FactListener {
 
-    /** Reports the current facts about configured targets, including this node's own. Facts may be repeated. */
+    /** Reports the cluster's current state of configured targets. The same state may be reported repeatedly. */
     void learned(Map<FactKey, SharedFact> facts);
 
     /** Reports the peers whose connections must end before a drain is complete. */
@@ -20,12 +20,12 @@ public interface FactListener {
     /** Reports the peers' remaining connections for one drain of a target. */
     void drainCounts(ProxyTarget target, HybridTime drain, Map<NodeId, Long> connections);
 
-    /** Requests new checks of these targets, because no live peer still confirms their reported failure. */
+    /** Requests new health checks of targets whose failure was reported by a peer that no longer checks them. */
     void recheck(Set<ProxyTarget> targets);
 
-    /** Reports that the peers' facts of these kinds no longer apply. */
+    /** Reports that sharing of these kinds of target state was disabled, so the peers' reports no longer apply. */
     void unshared(Set<Kind> kinds);
 
-    /** Reports the targets that only other nodes check, each with those nodes. Replaces the previous report. */
+    /** Maps each target that this node need not check to the peers that check it. Replaces the previous map. */
     void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets);
 }

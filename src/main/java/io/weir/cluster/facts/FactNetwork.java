@@ -12,7 +12,7 @@ public interface FactNetwork {
     /** Sends a frame to one peer, in order. Returns false if the queue is full or there is no link. */
     boolean send(NodeId peer, byte[] frame);
 
-    /** Sends frames until one is refused. A later digest comparison causes the rest to be sent again. */
+    /** Sends frames until one is refused. The next periodic synchronization makes up for the unsent frames. */
     default void sendAll(NodeId peer, List<byte[]> frames) {
         for (byte[] frame : frames) {
             if (!send(peer, frame)) {

@@ -11,12 +11,12 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * The peers that are up, each with the state of its exchange: whether its facts have been fetched, and whether it knows
- * this node's checks.
+ * Tracks two things for each live peer: whether this node has fetched the peer's target state, and whether the peer
+ * knows this node's health check configuration.
  */
 final class FactPeers {
 
-    /** A node that has found no peer this long after its start is ready on its own. */
+    /** If a starting node finds no peer within this time, it reports that it is ready anyway. */
     private static final long ALONE_MS = 3_000;
 
     private static final class Peer {
@@ -45,7 +45,6 @@ final class FactPeers {
         return ready;
     }
 
-    /** Adds a peer that joined or restarted, with a fresh state. */
     void up(NodeId id) {
         peers.put(id, new Peer());
     }
@@ -71,9 +70,9 @@ final class FactPeers {
     }
 
     /**
-     * Records that the peer has sent all facts that this node lacked.
+     * Records that a peer has finished sending the target state that this node lacked.
      *
-     * @param isInformed whether the peer answered a digest with this node's current checks, not an earlier one
+     * @param isInformed whether the request that the peer answered had this node's current health check configuration
      */
     void answered(NodeId id, boolean isInformed) {
         Optional.ofNullable(peers.get(id)).ifPresent(peer -> {
@@ -82,17 +81,17 @@ final class FactPeers {
         });
     }
 
-    /** Marks the facts of all peers to be fetched again. */
+    /** Marks all peers as not synchronized, so that their target state is fetched again. */
     void resetSynced() {
         peers.values().forEach(peer -> peer.synced = false);
     }
 
-    /** Marks all peers as not knowing this node's checks. */
+    /** Records that this node's health check configuration must be sent to all peers again. */
     void resetInformed() {
         peers.values().forEach(peer -> peer.informed = false);
     }
 
-    /** The peers whose answer is still missing after the timeout. */
+    /** Returns the peers that have not answered a synchronization request within the timeout. */
     Set<NodeId> silent(long now, long timeoutMs) {
         return matching(peer -> !(peer.synced && peer.informed) && now - peer.askedAt >= timeoutMs);
     }

@@ -60,7 +60,6 @@ final class FactReader {
         };
     }
 
-    /** Reads a count and that many elements. */
     private <M> List<M> list(Function<FactReader, M> element) {
         return Frames.list(in, _ -> element.apply(this));
     }

@@ -8,8 +8,8 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /**
- * Sends facts to peers. This node's own facts are both gossiped and sent directly. Lost facts are found by comparing
- * digests.
+ * Sends target state to peers. Changes made on this node are both gossiped and sent directly to each peer. Nodes detect
+ * lost messages by comparing hashes of their state.
  */
 record FactSender(
         FactNetwork network,
@@ -23,10 +23,10 @@ record FactSender(
     /** Maximum size of a gossip frame, kept small because gossip is repeated to many nodes. */
     private static final int GOSSIP_BYTES = 8_000;
 
-    /** With more peers than this, facts are only gossiped: sending to each peer costs too much. */
+    /** Above this number of peers, changes are only gossiped, because sending them to each peer costs too much. */
     private static final int DIRECT_SEND_LIMIT = 16;
 
-    /** The interval at which the digest is resent to a peer that has not answered. */
+    /** The retry interval for a synchronization request that a peer has not answered. */
     private static final long RETRY_MS = 1_000;
 
     void spread(Set<FactKey> keys, ClockReading clock) {
@@ -59,7 +59,7 @@ record FactSender(
         }
     }
 
-    /** Sends this node's digest. The peer answers with the facts that differ. */
+    /** Sends the hashes of this node's target state to a peer, which responds with the entries that differ. */
     void ask(NodeId peer, ClockReading clock) {
         peers.asked(peer, clock.now());
         counters.exchanges++;

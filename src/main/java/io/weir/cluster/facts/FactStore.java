@@ -15,16 +15,15 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * All facts that this node knows. Facts about configured targets are kept indefinitely. Other facts are kept for the
- * peers for a while, because configurations differ during a rollout.
+ * Stores the facts (the shared health, circuit and drain state of targets) that this node knows. Facts about configured
+ * targets never expire. Other facts are kept for a while, because configurations differ during a rollout.
  *
- * <p>Each fact is sent with its age: the time since any node was known to have the target configured. A fact older than
- * {@link #staleMs} is no longer sent, because it would return to nodes that have deleted it. At twice that age it is
- * deleted.
+ * <p>A fact's age is the time since any node was known to have its target configured. A fact older than {@link
+ * #staleMs} is no longer sent, so that nodes that have deleted it do not get it back. At twice that age, it is deleted.
  */
 final class FactStore {
 
-    /** Maximum number of facts about targets that are not configured here. */
+    /** The maximum number of entries for targets that are not configured on this node. */
     static final int UNCONFIGURED_LIMIT = 4096;
 
     private static final int STALE_AFTER = 6;
@@ -57,7 +56,7 @@ final class FactStore {
     private Set<ProxyTarget> configured = Set.of();
     private int unconfigured;
 
-    /** @param interval the time between two digest comparisons; facts expire after multiples of it */
+    /** @param interval the time between two synchronizations with a peer; expiry times are multiples of it */
     FactStore(Duration interval) {
         this.interval = interval.toMillis();
     }
@@ -78,7 +77,7 @@ final class FactStore {
         return configured.contains(target);
     }
 
-    /** @param ageMs the time since some node was known to have the target configured */
+    /** Merges an entry into the store. {@code ageMs} is the time since any node had the target configured. */
     Outcome put(FactKey key, SharedFact fact, long ageMs, long now) {
         Entry entry = entries.get(key);
         boolean here = isConfigured(key.target());
@@ -108,7 +107,7 @@ final class FactStore {
         return isNew ? Outcome.CHANGED : Outcome.KNOWN;
     }
 
-    /** Sets the configured targets, and returns the stored facts about the newly added targets. */
+    /** Sets the configured targets, and returns the entries that were already stored for the added targets. */
     Map<FactKey, SharedFact> configured(Set<ProxyTarget> targets, long now) {
         Set<ProxyTarget> before = configured;
         configured = Set.copyOf(targets);
@@ -128,7 +127,6 @@ final class FactStore {
         return joined;
     }
 
-    /** Deletes expired facts. */
     void sweep(long now) {
         for (Iterator<Map.Entry<FactKey, Entry>> all = entries.entrySet().iterator(); all.hasNext(); ) {
             Map.Entry<FactKey, Entry> next = all.next();
@@ -141,7 +139,7 @@ final class FactStore {
         }
     }
 
-    /** The facts that will expire unless another node confirms that it has their target configured. */
+    /** Returns the entries that will expire unless a peer confirms that it has their target configured. */
     List<FactKey> unconfirmed(long now) {
         return entries.entrySet().stream()
                 .filter(entry -> age(entry.getKey(), entry.getValue(), now) >= CONFIRM_AFTER * interval)
@@ -160,7 +158,7 @@ final class FactStore {
         return buckets.copy();
     }
 
-    /** The unexpired facts in the buckets whose bits are set in the mask. */
+    /** Returns the unexpired entries of the hash buckets whose bits are set in the mask. */
     List<AgedFact> in(long mask, long now) {
         List<AgedFact> found = new ArrayList<>();
         entries.forEach((key, entry) -> {

@@ -28,12 +28,12 @@ import java.util.function.Predicate;
  */
 final class FactWriter {
 
-    /** Version 1 had no fingerprint of the checks in digests and answers, and no health facts set by an operator. */
+    /** The default frame version. Version 1 lacked the health check hash and the health set by an operator. */
     static final int BASE_VERSION = 2;
 
     /**
-     * Version 3 adds health overrides and RESULTS. Only frames with such content have this version, so that nodes of
-     * version 2 drop them and still read all other frames.
+     * The version of frames that contain health overrides or RESULTS. All other frames keep version 2, so that older
+     * nodes can still read them and drop only the frames that they do not understand.
      */
     static final int EXTENDED_VERSION = 3;
 
@@ -50,7 +50,7 @@ final class FactWriter {
     /** Maximum length of an error or reason in bytes. Longer texts are truncated. */
     static final int LONGEST_TEXT = 240;
 
-    /** An upper bound for the size of a list element: names of 64 bytes, an address with zone, two times and a text. */
+    /** An upper bound for the bytes of one list element: 64-byte names, an address, two timestamps and a text. */
     private static final int LONGEST_MEMBER = 800;
 
     private static final int HEAD = 4;
@@ -71,7 +71,7 @@ final class FactWriter {
         return frames;
     }
 
-    /** @param results between 1 and {@link HealthConflicts#LIMIT} results */
+    /** Encodes at least one and at most {@link HealthConflicts#LIMIT} health check results as one frame. */
     static byte[] results(List<Decision.Checked> results) {
         return withExtendedVersion(
                 list(RESULTS, results, LONGEST, FactWriter::result).getFirst());
@@ -116,7 +116,7 @@ final class FactWriter {
         return head(type, 2 + Long.BYTES).out.putLong(value).array();
     }
 
-    /** A hash of a fact, equal on all nodes. */
+    /** Hashes the encoded form of an entry, so that all nodes compute the same hash. */
     static long fingerprint(FactKey key, SharedFact fact) {
         FactWriter writer = new FactWriter(LONGEST_MEMBER);
         writer.key(key);
@@ -219,7 +219,7 @@ final class FactWriter {
         text(time.node().name());
     }
 
-    /** Packs flags into a byte, the first in the lowest bit. */
+    /** Writes the flags as one byte, with the first flag in the lowest bit. */
     private void flags(boolean... flags) {
         int bits = 0;
         for (int i = 0; i < flags.length; i++) {
@@ -233,8 +233,8 @@ final class FactWriter {
     }
 
     /**
-     * Makes a text one line and truncates it to the length that is sent. Facts are stored in this form, so that they
-     * are equal on all nodes.
+     * Converts a text to one line and truncates it to the length that a frame allows. The sender stores the shortened
+     * text too, so that all nodes have the same value.
      */
     static String shortened(String text) {
         String line = text.codePoints()

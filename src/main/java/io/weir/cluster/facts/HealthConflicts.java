@@ -12,13 +12,13 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Finds targets whose health checks give different results on different nodes. The cluster has one health fact per
- * target, so only a node whose result contradicts that fact can notice. That node sends its conflicting results to the
- * peers every second, and they expire when it stops. They do not affect weights.
+ * Finds targets whose health checks give different results on different nodes. The cluster stores one health value per
+ * target, so only a node whose own result contradicts that value can notice a conflict. Such a node sends its result to
+ * the peers every second, and the peers forget it when the messages stop. Conflicts do not affect weights.
  */
 final class HealthConflicts {
 
-    /** Maximum number of results that a node sends. They fit into one frame. */
+    /** The maximum number of conflicting check results that a node sends, chosen so that they fit into one frame. */
     static final int LIMIT = 64;
 
     private static final long INTERVAL_MS = 1_000;
@@ -31,7 +31,7 @@ final class HealthConflicts {
     private final HealthTrust trust;
     private final Map<NodeId, PeerReport> reports = new TreeMap<>();
 
-    /** For each target, the time at which this node's result began to differ from the cluster's fact. */
+    /** For each target, the time at which this node's check result began to contradict the cluster's health value. */
     private Map<ProxyTarget, Long> since = Map.of();
 
     private List<Decision.Checked> own = List.of();
@@ -43,7 +43,7 @@ final class HealthConflicts {
         this.trust = trust;
     }
 
-    /** Returns the frame to send to all peers, if one is due. */
+    /** Once a second, returns a frame with this node's conflicting check results, if there are any, for all peers. */
     Optional<byte[]> tick(long now) {
         if (now < nextAt) {
             return Optional.empty();
@@ -66,7 +66,7 @@ final class HealthConflicts {
         return own.isEmpty() ? Optional.empty() : Optional.of(FactWriter.results(own));
     }
 
-    /** This node's failed checks of targets that are healthy according to the cluster's facts. */
+    /** Returns this node's failed health checks of targets that the cluster considers healthy. */
     List<Decision> overruledFailures() {
         return local.results()
                 .filter(result -> !result.healthy() && conflictingFact(result).isPresent())
@@ -74,7 +74,7 @@ final class HealthConflicts {
                 .collect(Collectors.toList());
     }
 
-    /** The cluster's fact, if it comes from a health check and contradicts this result. */
+    /** Returns the cluster's health value if it contradicts this check result and was not set by an operator. */
     private Optional<SharedFact.Health> conflictingFact(Decision.Checked result) {
         return store.get(new FactKey(result.target(), SharedFact.Kind.HEALTH))
                 .map(SharedFact.Health.class::cast)
@@ -85,7 +85,6 @@ final class HealthConflicts {
         reports.put(peer, new PeerReport(results, now));
     }
 
-    /** The current disagreements, at most one for each target. */
     List<Disagreement> disagreements() {
         Map<ProxyTarget, Disagreement> all = new TreeMap<>();
         reports.forEach((peer, last) -> last.results()

@@ -15,9 +15,9 @@ import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 
 /**
- * Decides which targets this node checks, and which health facts of peers it trusts. An "unhealthy" fact is trusted as
- * long as its author is alive and checks the target, because only then can the author withdraw it. After that, any node
- * that finds the target healthy replaces the fact. Facts set by an operator are always trusted.
+ * Decides which targets this node checks, and which health reports of peers it trusts. An "unhealthy" report is trusted
+ * only while its author is alive and checks the target, because only then can the author withdraw it. Any node that
+ * finds the target healthy may replace an untrusted report. An operator's reports are always trusted.
  */
 final class HealthTrust {
 
@@ -28,7 +28,7 @@ final class HealthTrust {
     private final LocalDecisions local;
     private final FactListener listener;
 
-    /** The peers that do not share health. Their earlier health facts are no longer trusted. */
+    /** The peers that have disabled sharing of health results. Their earlier reports are no longer trusted. */
     private final Set<NodeId> notSharing = new TreeSet<>();
 
     HealthTrust(
@@ -46,14 +46,14 @@ final class HealthTrust {
         this.listener = listener;
     }
 
-    /** Returns whether {@link #fingerprint} has changed and must be sent to the peers. */
+    /** Sets the health checks of all configured targets. Returns whether {@link #fingerprint} has changed. */
     boolean setChecks(Map<ProxyTarget, HealthCheck> checks) {
         boolean changed = assignment.setChecks(checks);
         reassign();
         return changed;
     }
 
-    /** Returns whether {@link #fingerprint} has changed and must be sent to the peers. */
+    /** Sets how many nodes check each target. Returns whether {@link #fingerprint} has changed. */
     boolean setCheckers(OptionalInt checkers) {
         boolean changed = assignment.setCheckers(checkers);
         reassign();
@@ -68,12 +68,11 @@ final class HealthTrust {
         return assignment.isShared();
     }
 
-    /** Sets whether this node shares health. */
     void share(boolean health) {
         isHealthShared = health;
     }
 
-    /** Forgets what a peer has reported about its checks, because it died or restarted. */
+    /** Forgets the health check configuration of a peer that died or restarted. */
     void forget(NodeId peer) {
         notSharing.remove(peer);
         assignment.forget(peer);
@@ -85,7 +84,7 @@ final class HealthTrust {
         recheckAllUntrusted();
     }
 
-    /** Stops sharing health: releases the peers' overrides, and requests new checks of all reported targets. */
+    /** Stops sharing health results. Cancels the overrides set on peers, and rechecks all targets with a report. */
     void stopSharing(NodeId self) {
         local.clear();
         Map<FactKey, SharedFact> released = store.configuredFacts(key -> key.kind() == Kind.FORCED);
@@ -115,20 +114,20 @@ final class HealthTrust {
         }
     }
 
-    /** Whether a decision may become a fact. Results for targets that are assigned to other nodes are not shared. */
+    /** Whether a decision may be sent to peers. Check results of targets assigned to other nodes are not sent. */
     boolean mayShare(Decision decision) {
         return !(decision instanceof Decision.Checked && assignment.elsewhere().containsKey(decision.target()));
     }
 
     /**
-     * The longest time that this node may lag behind a peer in seeing a target recover, because nodes run their checks
+     * Returns how much later than a peer this node may see a target recover, because the nodes run their health checks
      * at different moments.
      */
     long recoveryMs(ProxyTarget target) {
         return assignment
                 .check(target)
                 .map(check -> check.interval()
-                        // Checks never overlap, so a slow check can take several intervals.
+                        // Checks never overlap, so count as many intervals per check as its timeout spans.
                         .multipliedBy(Math.ceilDiv(
                                 check.timeout().toMillis(),
                                 Math.max(1, check.interval().toMillis())))
@@ -138,10 +137,7 @@ final class HealthTrust {
                 .orElse(0L);
     }
 
-    /**
-     * Whether a health fact is trusted. A trusted fact is replaced only by a node that has seen the target's health
-     * change.
-     */
+    /** Whether a health report is trusted. Only a node that sees the health change may replace a trusted report. */
     boolean isTrusted(SharedFact.Health fact, ProxyTarget target) {
         return fact.byHand()
                 || peers.isUp(fact.node())
@@ -150,8 +146,8 @@ final class HealthTrust {
     }
 
     /**
-     * Handles changed health facts. For each reported failure, discards this node's healthy result, because the engine
-     * will have that target checked again.
+     * Handles changed health reports. If a peer reports a target as failed, this node discards its own healthy result,
+     * because the engine will have the target checked again.
      */
     void changed(Map<FactKey, SharedFact> facts) {
         recheckUntrusted(facts);

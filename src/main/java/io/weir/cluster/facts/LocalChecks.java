@@ -5,10 +5,9 @@ import io.weir.model.ProxyTarget;
 import java.util.Map;
 import java.util.Set;
 
-/** Controls this node's own health checks. Called from within {@link FactExchange}; must not block. */
+/** Lets {@link FactExchange} control this node's health checks. No method may block. */
 public interface LocalChecks {
 
-    /** For a node without health checks. */
     LocalChecks NONE = new LocalChecks() {
         @Override
         public void checkAnew(Set<ProxyTarget> targets) {}
@@ -17,9 +16,9 @@ public interface LocalChecks {
         public void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {}
     };
 
-    /** Checks these targets at once, because the peer that reported them unhealthy no longer checks them. */
+    /** Checks these targets immediately. Called when the peer that reported them unhealthy stops checking them. */
     void checkAnew(Set<ProxyTarget> targets);
 
-    /** Sets the targets that only other nodes check, each with the nodes that check it. */
+    /** Sets the targets that this node need not check, each mapped to the peers that check it. */
     void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets);
 }

@@ -23,8 +23,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Turns this node's decisions into timestamped facts, and drops those that would change nothing. Remembers the results
- * of this node's health checks.
+ * Converts this node's decisions about targets (check results, circuit changes, drains) to timestamped facts that can
+ * be sent to peers. Decisions that would change nothing are dropped. Also remembers the latest check results.
  */
 final class LocalDecisions {
 
@@ -33,7 +33,6 @@ final class LocalDecisions {
     private final NodeId self;
     private HybridClock clock;
 
-    /** This node's latest check result for each target. */
     private final Map<ProxyTarget, Decision.Checked> ownChecks = new HashMap<>();
 
     LocalDecisions(NodeId self) {
@@ -45,7 +44,7 @@ final class LocalDecisions {
         clock = clock.heard(time, wall);
     }
 
-    /** The decisions that withdraw this node's results for targets that are no longer configured. */
+    /** Creates decisions that withdraw this node's check results for targets that are no longer configured. */
     List<Decision> withdrawn(Predicate<ProxyTarget> gone) {
         return ownChecks.keySet().stream()
                 .filter(gone)
@@ -55,11 +54,10 @@ final class LocalDecisions {
     }
 
     /**
-     * Turns a decision into a fact; empty if the decision changes nothing.
+     * Converts a decision about a target to the form that is sent to peers. Returns empty if it changes nothing.
      *
-     * @param current the cluster's current fact
-     * @param isTrusted see {@link HealthTrust#isTrusted}
-     * @param reportsHealthy whether to report a healthy target about which there is no fact yet
+     * @param current the target's current state in the cluster
+     * @param reportsHealthy whether to report a healthy target if no node has reported its health yet
      */
     Optional<SharedFact> toFact(
             Decision decision,
@@ -92,9 +90,9 @@ final class LocalDecisions {
     }
 
     /**
-     * Whether a check result should be shared. A failure is shared unless this node has already reported it. A healthy
-     * result is shared only to replace a reported failure, and only if that report is no longer trusted or this node
-     * saw the target recover. So a starting node's first healthy result does not overrule a live peer.
+     * Whether a check result should be sent to peers. A failure is sent unless this node has already reported it. A
+     * healthy result is sent only to replace a reported failure, and only if the report is no longer trusted or this
+     * node saw the target recover. This keeps the first check of a starting node from overruling a live peer.
      */
     private boolean isWorthSharing(
             Decision.Checked checked,
@@ -114,15 +112,15 @@ final class LocalDecisions {
     }
 
     /**
-     * The first "healthy" fact about a target. The target may have failed at the same moment, so the fact is marked as
-     * not upheld, which lets any node with a failed check override it.
+     * Creates the cluster's first "healthy" report for a target. The report is marked as tentative, so that any node
+     * whose check has failed at the same moment can override it.
      */
     private Health healthy(long wall) {
         clock = clock.ticked(wall);
         return new Health(true, "", false, clock.time());
     }
 
-    /** This node's check results for targets about which there is no fact. */
+    /** Returns this node's check results for targets whose health no node has reported to the cluster yet. */
     List<Decision> unreported(FactStore store) {
         return ownChecks.values().stream()
                 .filter(found -> store.get(new FactKey(found.target(), SharedFact.Kind.HEALTH))
@@ -132,7 +130,6 @@ final class LocalDecisions {
                 .toList();
     }
 
-    /** Forgets all check results, when health is no longer shared. */
     void clear() {
         ownChecks.clear();
     }
@@ -145,13 +142,13 @@ final class LocalDecisions {
         return ownChecks.values().stream();
     }
 
-    /** The fact for a health override, with a timestamp after that of the current fact. */
+    /** Creates the shared form of a health override, with a timestamp later than that of the value it replaces. */
     SharedFact stampForced(Optional<Boolean> healthy, Optional<SharedFact> current, long wall) {
         clock = clock.ticked(wall);
         return new SharedFact.Forced(healthy, clock.after(current.map(SharedFact::at)));
     }
 
-    /** The fact for a decision, with a timestamp after that of the current fact. */
+    /** Creates the shared form of a decision, with a timestamp later than that of the value it replaces. */
     SharedFact stamp(Decision decision, Optional<SharedFact> current, long wall) {
         clock = clock.ticked(wall);
         HybridTime at = clock.after(current.map(SharedFact::at));
@@ -171,7 +168,7 @@ final class LocalDecisions {
         };
     }
 
-    /** Like {@link #stamp}, for an operator's command, which overrides all checks. */
+    /** Creates the shared form of an operator's command, which takes precedence over all health checks. */
     SharedFact stampManual(Decision decision, Optional<SharedFact> current, long wall) {
         SharedFact fact = stamp(decision, current, wall);
         return fact instanceof Health health && health.upheld() ? health.saidByHand() : fact;
@@ -186,10 +183,8 @@ final class LocalDecisions {
     }
 
     /**
-     * Discards this node's healthy results for these targets, so that they are checked again before a peer's report is
-     * overruled.
-     *
-     * @return the targets whose result was discarded
+     * Discards this node's healthy results for targets that a peer reports as failed, so that only a fresh check can
+     * overrule the peer. Returns the targets whose result was discarded.
      */
     Set<ProxyTarget> forgetHealthy(Set<ProxyTarget> unhealthy) {
         Set<ProxyTarget> doubted = new HashSet<>(unhealthy);
@@ -199,7 +194,7 @@ final class LocalDecisions {
         return doubted;
     }
 
-    /** This node's failed checks that override these facts, because the facts are not {@link Health#upheld}. */
+    /** Returns this node's failed checks for targets that a peer has only tentatively reported as healthy. */
     List<Decision> contradictions(Map<FactKey, SharedFact> facts) {
         List<Decision> contradictions = new ArrayList<>();
         facts.forEach((key, fact) -> {

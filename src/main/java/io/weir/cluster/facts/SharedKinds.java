@@ -5,12 +5,11 @@ import io.weir.policy.SharedFact.Kind;
 import java.util.EnumSet;
 import java.util.Set;
 
-/** The kinds of facts that this node shares with its peers. */
+/** The kinds of target state (health, circuits, drains) that this node shares with its peers. */
 final class SharedKinds {
 
     private Set<Kind> kinds;
 
-    /** The kinds that a change of the settings adds and removes. */
     record Change(Set<Kind> added, Set<Kind> removed) {
 
         boolean isNone() {

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A connection that a peer has opened to this node. Passes its frames to the handler until it ends. */
+/** A connection that a peer has opened to this node. Received frames are passed to the {@link LinkHandler}. */
 final class AcceptedConnection {
 
     private static final Logger LOG = LoggerFactory.getLogger(AcceptedConnection.class);

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Accepts connections. Each caller must complete the handshake within three seconds. */
+/** Accepts connections from peers. Each connection must complete its handshake within three seconds. */
 final class Acceptor implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Acceptor.class);
@@ -37,7 +37,7 @@ final class Acceptor implements AutoCloseable {
     private final Map<Slot, AcceptedConnection> connections = new ConcurrentHashMap<>();
     private volatile Optional<Thread> accepting = Optional.empty();
 
-    /** Identifies an incoming connection. Each peer process has at most one of each kind. */
+    /** Identifies an incoming connection. Each peer process may have only one connection of each {@link LinkKind}. */
     private record Slot(UUID boot, LinkKind kind) {}
 
     Acceptor(ServerSocketChannel server, LinkContext context) {
@@ -69,8 +69,8 @@ final class Acceptor implements AutoCloseable {
     }
 
     /**
-     * The connections that were already in the listen backlog before this node started accepting. Some have been
-     * abandoned.
+     * Accepts the connections that were in the listen backlog before this node started. The peers may have given up on
+     * some of these connections already.
      */
     private List<SocketChannel> queued() {
         List<SocketChannel> queued = new ArrayList<>();
@@ -99,7 +99,7 @@ final class Acceptor implements AutoCloseable {
         }
     }
 
-    /** Registers the caller before starting its thread, so that callers are evicted in the order of their arrival. */
+    /** Registers a connection before starting its thread, so that on overload the oldest one is closed first. */
     private void receive(SocketChannel channel, boolean early) {
         try {
             InetAddress from = ((InetSocketAddress) channel.getRemoteAddress()).getAddress();
@@ -165,7 +165,7 @@ final class Acceptor implements AutoCloseable {
         Slot slot = new Slot(session.peer().boot(), session.kind());
         AcceptedConnection incoming = new AcceptedConnection(channel, session, context.handler(), context.refusals());
         Optional.ofNullable(connections.put(slot, incoming)).ifPresent(AcceptedConnection::endAndWait);
-        // Check again, because a restrict() during the handshake could not see this connection yet.
+        // The keys may have changed during the handshake, when restrict() could not see this connection yet.
         if (!context.security().get().allows(session)) {
             incoming.end();
         }
@@ -176,14 +176,13 @@ final class Acceptor implements AutoCloseable {
         }
     }
 
-    /** Closes the connections that the new keys and requirements do not allow. */
+    /** Closes the incoming connections that the new keys or security settings no longer allow. */
     void restrict(LinkSecurity security) {
         connections.values().stream()
                 .filter(incoming -> !security.allows(incoming.session()))
                 .forEach(AcceptedConnection::end);
     }
 
-    /** The peers whose connections lack forward secrecy. */
     Stream<Identity> withoutForwardSecrecy() {
         return connections.values().stream()
                 .map(AcceptedConnection::session)
@@ -191,7 +190,6 @@ final class Acceptor implements AutoCloseable {
                 .map(Session::peer);
     }
 
-    /** Closes a peer's connections. */
     void forget(UUID boot) {
         connections.forEach((slot, incoming) -> {
             if (slot.boot().equals(boot)) {
@@ -200,7 +198,7 @@ final class Acceptor implements AutoCloseable {
         });
     }
 
-    /** Waits for the accepting thread to end, so that the port is free when this returns. */
+    /** Closes the listening socket and waits for the accepting thread, so that the port is free on return. */
     @Override
     public void close() throws IOException {
         server.close();

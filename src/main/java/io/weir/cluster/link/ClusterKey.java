@@ -9,7 +9,7 @@ import javax.crypto.SecretKey;
 import javax.crypto.spec.HKDFParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
-/** A secret that all nodes share, with an id that does not reveal it. */
+/** A secret key that all nodes share. Its id can be published, because the id does not reveal the secret. */
 final class ClusterKey {
 
     static final int BYTES = 32;

@@ -2,7 +2,7 @@ package io.weir.cluster.link;
 
 import java.io.IOException;
 
-/** One of the two nodes does not need the connection. This is not an error. */
+/** Thrown when a connection turns out to be unnecessary, such as a node's connection to itself. Not an error. */
 final class DeclinedLinkException extends IOException {
 
     private static final long serialVersionUID = 1;

@@ -7,8 +7,8 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A connection that this node has opened to a peer, with the thread that reads the peer's answers. Only one thread may
- * write to it.
+ * A connection that this node has opened to a peer. A background thread reads the peer's keepalive replies. Only one
+ * thread may write to the connection.
  */
 final class DialedConnection implements AutoCloseable {
 
@@ -39,8 +39,8 @@ final class DialedConnection implements AutoCloseable {
     }
 
     /**
-     * Flushes the written frames. Also sends a keepalive request if frames were written since the last request, and
-     * that was at least {@code everyMillis} ago.
+     * Flushes the written frames. If frames were written since the last keepalive request, also sends a new request,
+     * but at most once in {@code everyMillis}.
      */
     void askAndFlush(long everyMillis) throws IOException {
         long now = System.nanoTime();

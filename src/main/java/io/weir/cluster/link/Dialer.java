@@ -25,7 +25,7 @@ record Dialer(IpAddress bind, LinkContext context) {
         return callee.text(context.handler());
     }
 
-    /** @throws IOException if the peer cannot be reached or fails the handshake. A failed handshake is counted */
+    /** @throws IOException if the peer cannot be reached or fails the handshake */
     DialedConnection dial(DialTarget callee, LinkKind kind) throws IOException {
         PeerAddress address = callee.address();
         InetSocketAddress remote = address.resolve();
@@ -54,7 +54,7 @@ record Dialer(IpAddress bind, LinkContext context) {
             return new DialedConnection(channel, context.admit(session, remote.getAddress()), context.refusals());
         } catch (RefusedLinkException refused) {
             closeQuietly(channel);
-            // A truncated handshake is not counted, because a stopping or overloaded peer causes one too.
+            // A truncated handshake does not count as a refusal, because the peer may just be stopping or overloaded.
             if (refused.refusal() != LinkRefusal.TRUNCATED) {
                 context.refusals().add(refused.refusal(), refused.peer().orElse("the node at " + address));
             }
@@ -67,7 +67,6 @@ record Dialer(IpAddress bind, LinkContext context) {
         }
     }
 
-    /** Describes a failure for the log. */
     static String why(IOException failed) {
         return switch (failed) {
             case ConnectException refused ->
@@ -81,7 +80,7 @@ record Dialer(IpAddress bind, LinkContext context) {
         try {
             channel.close();
         } catch (IOException nothingToDo) {
-            // There is nothing left to clean up.
+            // A failed close is ignored, because the channel is being discarded anyway.
         }
     }
 }

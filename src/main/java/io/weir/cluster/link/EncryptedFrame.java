@@ -9,9 +9,9 @@ record EncryptedFrame(Type type, byte[] content) {
     private static final byte[] NOTHING = new byte[0];
 
     enum Type {
-        /** The sender's identity: the first frame in each direction. */
+        /** Carries the sender's {@link Identity}. This is the first frame in each direction. */
         IDENTITY,
-        /** Payload, such as gossip, facts or flows. */
+        /** Carries application data, such as gossip, target state or replicated flows. */
         DATA,
         /** Requests an {@link #ANSWER}, which shows that all earlier frames have arrived. */
         ASK,

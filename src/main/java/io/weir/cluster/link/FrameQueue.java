@@ -5,10 +5,10 @@ import java.util.Deque;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** A queue of outgoing frames, limited in bytes. */
+/** A queue of outgoing frames with a limit on their total size in bytes. */
 final class FrameQueue {
 
-    /** The memory that a frame needs beyond its content. Counting it also limits the number of empty frames. */
+    /** The estimated memory overhead per frame, in bytes. It keeps empty frames from being queued without limit. */
     private static final int OVERHEAD = 32;
 
     private final int capacity;

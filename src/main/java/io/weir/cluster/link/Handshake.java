@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /**
- * The handshake of two nodes:
+ * The handshake between the node that opens a connection (caller) and the node that accepts it (called):
  *
  * <pre>
  * caller    {@link Hello}: kind, ids of its keys, a nonce            in the clear
@@ -20,8 +20,8 @@ import java.util.function.UnaryOperator;
  * </pre>
  *
  * <p>Each direction has its own key, derived by HKDF from the shared key and the secret of the key exchange, with the
- * hash of all unencrypted messages as salt. So a node that can encrypt frames has the shared key, has seen both nonces and the
- * same messages. A session cannot be replayed or reflected, and nobody can make two nodes choose another key or an older
+ * hash of all unencrypted messages as salt. A valid frame therefore proves that its sender has the shared key and
+ * saw the same handshake. A session cannot be replayed or reflected, and nobody can force another key or an older
  * version.
  *
  * <p>With version 1 there is no key exchange and no forward secrecy: with the shared key, recorded sessions can be
@@ -34,16 +34,17 @@ record Handshake(
         SecureRandom random,
         Supplier<EphemeralKey> ephemeralKeys) {
 
-    /** The size limit for the identity frame, which precedes authentication. Every identity is smaller. */
+    /** The size limit for the identity frame. It is small, because the sender may not be authenticated yet. */
     private static final int IDENTITY_BYTES = 1024;
 
-    /** Throws to abort the handshake if the wrong node has answered. */
+    /** Checks the identity of the node that answered, and aborts the handshake by throwing if the node is wrong. */
     interface AnswerCheck {
         void require(Identity answering) throws IOException;
     }
 
     /**
-     * Runs the handshake on the side that opened the connection. This node's identity is sent only if the check passes.
+     * Runs the handshake on the side that opened the connection. This node sends its identity only after {@code check}
+     * has accepted the peer.
      *
      * @throws RefusedLinkException if the peer fails the handshake, with {@link LinkRefusal#NO_KEY} if it has none of
      *     this node's keys
@@ -52,7 +53,7 @@ record Handshake(
         return call(kind, check, _ -> self, in, out);
     }
 
-    /** @param introduction makes the caller's identity, given the identity of the node that answered */
+    /** @param introduction creates this node's identity, given the identity of the node that answered */
     Session call(
             LinkKind kind, AnswerCheck check, UnaryOperator<Identity> introduction, InputStream in, OutputStream out)
             throws IOException {
@@ -89,7 +90,7 @@ record Handshake(
      * @param nonces the nonces of earlier callers, to detect replays
      * @param proved called during the key exchange, as soon as the caller has proved that it has the key
      * @throws RefusedLinkException if the caller fails the handshake
-     * @throws DeclinedLinkException if the caller has the key but wanted another node
+     * @throws DeclinedLinkException if the caller has the key but meant to reach a different node
      */
     Session answer(RecentNonces nonces, Runnable proved, InputStream in, OutputStream out) throws IOException {
         Hello hello = Hello.read(in);
@@ -117,8 +118,7 @@ record Handshake(
         writer.write(new EncryptedFrame(EncryptedFrame.Type.IDENTITY, self.bytes()));
         writer.flush();
         Optional<EncryptedFrame> frame = reader.next(IDENTITY_BYTES);
-        if (frame.isEmpty()
-                && hello.version() > Hello.FIRST) { // not a wrong key: the key exchange has verified the key
+        if (frame.isEmpty() && hello.version() > Hello.FIRST) { // the caller proved its key, so it hung up on purpose
             throw new DeclinedLinkException("the caller wanted another node");
         }
         return new Session(hello.kind(), identity(frame), reply.key(), keys.forwardSecret(), reader, writer);
@@ -130,7 +130,7 @@ record Handshake(
         return new RefusedLinkException(why);
     }
 
-    /** The key exchange; empty for a session of version 1. */
+    /** Prepares the ephemeral key exchange. Returns empty for protocol version 1, which has no such exchange. */
     private Optional<KeyExchange> exchange(
             Optional<ClusterKey> key, Hello hello, Reply reply, InputStream in, OutputStream out)
             throws RefusedLinkException {

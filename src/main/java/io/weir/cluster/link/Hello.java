@@ -10,12 +10,13 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * The caller's first message, unencrypted: {@code WEIR}, the number 1 (1 byte), link kind (1), number of keys (1), a
- * nonce (32), and the key ids (8 each) in order of preference. Without keys, the connection is not encrypted.
+ * The first message of the node that opens a connection. It is unencrypted and contains {@code WEIR}, the number 1 (1
+ * byte), the link kind (1), the number of keys (1), a nonce (32), and the key ids (8 each) in order of preference.
+ * Without keys, the connection is not encrypted.
  *
- * <p>All versions send this format, because version 1 refuses any other. Version 1 does not interpret the nonce, so
- * later callers announce their newest version there: the nonce ends with the text {@code version} and the number (1
- * byte). The called node answers with the newest version that both support.
+ * <p>Nodes of version 1 reject any other format, so newer nodes announce their version inside the nonce, which version
+ * 1 does not interpret. Such a nonce ends with the text {@code version} and the version number (1 byte). The other node
+ * answers with the newest version that both nodes support.
  */
 record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
 
@@ -24,7 +25,7 @@ record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
 
     static final byte FIRST = 1;
 
-    /** From this version on, sessions have {@link KeyExchange forward secrecy}. */
+    /** The newest protocol version. Version 2 added {@link KeyExchange forward secrecy}. */
     static final byte NEWEST = 2;
 
     private static final byte[] MARK = ClusterKey.ascii("version");
@@ -78,7 +79,7 @@ record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
         return new Hello(kind.get(), nonce, keys);
     }
 
-    /** Reads and checks the magic, and returns the version. */
+    /** Verifies the magic bytes at the start of a message, and returns the version byte that follows them. */
     static byte version(ByteBuffer bytes) throws RefusedLinkException {
         byte[] magic = new byte[MAGIC.length];
         bytes.get(magic);

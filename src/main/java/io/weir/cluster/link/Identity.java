@@ -17,18 +17,18 @@ import java.util.regex.Pattern;
 
 /**
  * A node's identity, sent encrypted at the start of a link. Later versions may append fields, so trailing bytes are
- * ignored. The booleans are bits of a capability byte that the first version lacks. All eight bits are in use.
+ * ignored. The boolean fields are sent as bits of a capability byte, which the first version does not send. That byte
+ * has no unused bits.
  *
- * @param boot a new id for each start of the process
- * @param address the address where peers reach the node
+ * @param boot a random id that changes whenever the node's process restarts
  * @param age the time since the node started. It is not a timestamp, because the clocks of hosts differ
- * @param holdsSplices whether the node can read spliced flows (bit 0)
+ * @param holdsSplices whether the node can read TCP-spliced flows, whose sequence numbers are translated (bit 0)
  * @param hostName the display name of a node with a generated id. It follows the capability byte if bit 1 is set. A
  *     name that is unsafe for a log or a terminal is dropped
- * @param holdsSources whether the node can read flows with a translated source (bit 2)
+ * @param holdsSources whether the node can read flows with source NAT (bit 2)
  * @param holdsDirect whether the node can read flows with direct server return (bit 3)
  * @param standing the node's readiness at the time of the handshake
- * @param holdsPersistence whether the node can read stored persistence entries (bit 6)
+ * @param holdsPersistence whether the node can read session persistence entries (bit 6)
  * @param readsCloseFlags whether the node can read the FIN and RST flags of flows (bit 7)
  */
 public record Identity(
@@ -45,18 +45,18 @@ public record Identity(
         boolean readsCloseFlags) {
 
     /**
-     * A node's readiness, which a caller checks before it hands over or takes VIPs. If bit 5 of the capability byte is
-     * set, the two lists end the identity, each preceded by its length (1 byte).
+     * A node's readiness, which other nodes check before they move VIPs to or from it. If bit 5 of the capability byte
+     * is set, the two lists are sent at the end of the identity, each preceded by its length (1 byte).
      *
      * @param isOut whether the node is unable to take a VIP (bit 4)
-     * @param owners the {@link #mark} of each node whose connections this node has replicated
-     * @param incomplete the {@link #mark} of each live node whose connections are not fully replicated here
+     * @param owners the name hashes of the peers whose connections are replicated on the node
+     * @param incomplete the name hashes of the live peers whose connections are not yet fully replicated on the node
      */
     public record Standing(boolean isOut, List<Integer> owners, List<Integer> incomplete) {
 
         public static final Standing UNKNOWN = new Standing(false, List.of(), List.of());
 
-        /** The maximum length of each list, so that the identity fits into a frame that earlier versions accept. */
+        /** The maximum length of the two lists, so that an identity stays within the size limit of older versions. */
         private static final int MOST_MARKS = 64;
 
         public Standing {
@@ -88,25 +88,21 @@ public record Identity(
         hostName = hostName.filter(HOST_NAME.asMatchPredicate());
     }
 
-    /** The identity of a node of this version, without a host name and with unknown readiness. */
     public Identity(NodeId node, UUID boot, PeerAddress address, Duration age) {
         this(node, boot, address, age, Optional.empty(), Standing.UNKNOWN);
     }
 
-    /** A node with all capabilities of this version. */
+    /** Creates the identity of a node that supports all features of this version. */
     public Identity(
             NodeId node, UUID boot, PeerAddress address, Duration age, Optional<String> hostName, Standing standing) {
         this(node, boot, address, age, true, hostName, true, true, standing, true, true);
     }
 
-    /**
-     * Whether the node supports {@link LinkKind#CONFIG}. It shares a capability bit with persistence.
-     */
+    /** Whether the node supports {@link LinkKind#CONFIG} links. One capability bit covers these and persistence. */
     public boolean takesConfigLinks() {
         return holdsPersistence;
     }
 
-    /** The node's host name, or else its id. */
     public String name() {
         return hostName.orElseGet(node::name);
     }

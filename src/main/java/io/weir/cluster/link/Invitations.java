@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Lets a new node fetch the cluster's keys with a token. The token serves as the key of a normal handshake, which gives
- * mutual authentication and forward secrecy. A token works once, and its session receives a single frame.
+ * Lets a new node fetch the cluster's keys with a token. The token serves as the key of a normal handshake, which
+ * provides mutual authentication and forward secrecy. A token works only once, and only to fetch that one message.
  */
 public final class Invitations {
 
@@ -36,7 +36,7 @@ public final class Invitations {
         return open.values().stream().map(Invitation::key).toList();
     }
 
-    /** Sends the welcome message to a caller that used a token. Returns whether the token was still valid. */
+    /** Sends the cluster's keys to a new node that has presented a token. Returns whether the token was valid. */
     boolean redeem(Session session) throws IOException {
         Invitation invitation = session.forwardSecret() ? open.remove(session.key()) : null;
         if (invitation != null) {
@@ -47,9 +47,9 @@ public final class Invitations {
     }
 
     /**
-     * Fetches the welcome message from the node that issued the token.
+     * Fetches the welcome message, which contains the cluster's keys, from the node that issued the token.
      *
-     * @throws IllegalStateException if that fails, with advice for the operator
+     * @throws IllegalStateException if the message cannot be fetched, with advice for the operator
      */
     public static byte[] fetch(PeerAddress address, String token) {
         if (!token.matches("\\p{XDigit}{64}")) {

@@ -10,16 +10,16 @@ import java.util.function.Supplier;
  * The key exchange, which follows {@link Hello} and {@link Reply} from version 2 on:
  *
  * <pre>
- * called    a tag
- * caller    an X25519 public key, a tag
- * called    an X25519 public key, a tag
+ * accepting node sends     a tag
+ * connecting node sends    an X25519 public key, a tag
+ * accepting node sends     an X25519 public key, a tag
  * </pre>
  *
- * <p>Each tag (32 bytes) is an HMAC by the shared key over all messages before it, which contain a nonce of the other
- * side. So each side knows that the other one has the shared key, and has it now, before it computes anything with
- * public keys: neither unauthenticated callers nor replays cause that work.
+ * <p>Each tag (32 bytes) is an HMAC of all earlier messages, including the other side's nonce, under the shared key.
+ * Each side verifies a tag before it does any public-key computation, so neither unauthenticated callers nor replayed
+ * messages can make a node do that expensive work.
  *
- * <p>The session's keys are derived from the shared key, the secret of the two X25519 keys and the hash of all messages.
+ * <p>The session keys are derived from the shared key, the secret of the two X25519 keys and the hash of all messages.
  * The private keys are discarded after the handshake; without one of them, recorded sessions cannot be decrypted.
  */
 record KeyExchange(

@@ -23,12 +23,12 @@ import java.util.stream.Stream;
 /**
  * The keys of a cluster. A node encrypts with the first of its keys that the peer also has, and accepts any of them.
  *
- * <p>The file has one key per line: 32 bytes, as 44 characters of Base64 (also URL-safe) or 64 of hexadecimal. Blank lines and text after
- * {@code #} are ignored. {@code openssl rand -base64 32} makes a key.
+ * <p>The file has one 32-byte key per line, written as 44 characters of Base64 (standard or URL-safe) or as 64
+ * hexadecimal digits. Blank lines and text after {@code #} are ignored. {@code openssl rand -base64 32} makes a key.
  */
 public final class Keyring {
 
-    /** Maximum number of keys. More would mean that old keys were never removed after a rotation. */
+    /** The maximum number of keys. A longer keyring suggests that old keys were not removed after key rotations. */
     static final int MOST = 8;
 
     private static final int LONGEST_FILE = 64 << 10;
@@ -44,7 +44,7 @@ public final class Keyring {
         this.keys = List.copyOf(keys);
     }
 
-    /** A keyring without keys: connections are not encrypted. */
+    /** Returns an empty keyring, with which connections are not encrypted. */
     public static Keyring none() {
         return new Keyring(List.of());
     }
@@ -73,7 +73,7 @@ public final class Keyring {
         }
     }
 
-    /** Decodes the file. Falls back to Latin-1, because its comments may be in any encoding. */
+    /** Decodes a keyring file. Falls back to Latin-1, because comments in the file may use any encoding. */
     private static String text(byte[] file) {
         try {
             return SavedText.decode(file);
@@ -82,7 +82,7 @@ public final class Keyring {
         }
     }
 
-    /** @param what the name of the source, as the prefix of error messages */
+    /** @param what names the origin of the text, such as a file, at the start of error messages */
     public static Keyring parse(String what, String text) {
         List<ClusterKey> keys = new ArrayList<>();
         String[] lines = text.split("\\R", -1);
@@ -109,7 +109,7 @@ public final class Keyring {
         return new Keyring(keys);
     }
 
-    /** Parses a key. Errors carry no detail, so that no message can reveal the file's content. */
+    /** Parses a key. Returns empty rather than a detailed error, which could reveal part of a secret. */
     private static Optional<ClusterKey> key(String line) {
         try {
             byte[] bytes = line.length() == 64
@@ -127,7 +127,7 @@ public final class Keyring {
         return keys.size();
     }
 
-    /** The key ids in file order. They do not reveal the keys. Empty if there are no keys. */
+    /** Returns the key ids, which are safe to log, in file order. Returns empty if there are no keys. */
     public Optional<String> names() {
         return Optional.of(keys.stream().map(ClusterKey::name).collect(Collectors.joining(", ")))
                 .filter(names -> !names.isEmpty());
@@ -137,7 +137,6 @@ public final class Keyring {
         return keys.isEmpty();
     }
 
-    /** The keys in file order. */
     List<ClusterKey> keys() {
         return keys;
     }
@@ -150,7 +149,6 @@ public final class Keyring {
         return keys.stream().filter(key -> key.id() == id).findFirst();
     }
 
-    /** Whether the other keyring has the same keys in the same order. */
     boolean hasSameKeys(Keyring other) {
         return keys.stream()
                 .map(ClusterKey::id)

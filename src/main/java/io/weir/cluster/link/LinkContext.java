@@ -10,8 +10,6 @@ import java.util.function.Supplier;
 /**
  * The state that incoming and outgoing connections share.
  *
- * @param self supplies this node's current identity
- * @param security supplies the current keys and requirements
  * @param pending the incoming connections that are still in their handshake
  * @param timer aborts handshakes that take too long
  */

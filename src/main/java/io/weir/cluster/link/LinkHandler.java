@@ -3,15 +3,15 @@ package io.weir.cluster.link;
 import io.weir.model.NodeId;
 
 /**
- * Handles the frames that peers send. It is called by the connection's reader thread, so a slow handler slows the
- * sender down.
+ * Handles the frames that peers send. The handler runs on the connection's reader thread, so a slow handler applies
+ * backpressure to the sender.
  */
 public interface LinkHandler {
 
     /**
-     * Handles a frame, in the order in which it was sent on its link.
+     * Handles a frame. The frames of one link arrive in the order in which they were sent.
      *
-     * @throws IllegalArgumentException if the frame is malformed; this is counted, and the connection is closed
+     * @throws IllegalArgumentException if the frame is malformed. The error is counted, and the connection is closed
      */
     void frame(LinkKind kind, Identity peer, byte[] frame);
 
@@ -20,24 +20,23 @@ public interface LinkHandler {
         return true;
     }
 
-    /** A node's display name. */
     default String nameOf(NodeId node) {
         return node.name();
     }
 
-    /** The verdict on a node that answers at a dialed address. */
+    /** Whether to keep a connection, given the node that answered at the dialed address. */
     enum Answer {
         WANTED,
         /**
-         * The node is a member that is already reached at its advertised address, so this connection is not needed. It
-         * is closed, but not counted as refused.
+         * A known member answered at one of its aliases. The connection is closed, because the member is already
+         * reached at its advertised address. This does not count as a refusal.
          */
         MEMBER_ELSEWHERE,
-        /** The address belongs to another member. */
+        /** The dialed address belongs to a different member than the node that answered. */
         WRONG_NODE
     }
 
-    /** Decides whether to accept the node that answered at an address, when no particular node was expected. */
+    /** Decides whether to keep a connection that was dialed without expecting a particular node, as for a seed. */
     default Answer answered(PeerAddress called, Identity answering) {
         return Answer.WANTED;
     }

@@ -4,16 +4,12 @@ import java.util.Optional;
 
 /** The kind of traffic on a link. Each kind has its own connections, so that bulk data never delays a ping. */
 public enum LinkKind {
-    /** Membership and gossip. */
+    /** Carries membership messages and gossip. */
     CONTROL(1 << 20, 4 << 20),
-    /** Facts about health, circuits and drains. */
+    /** Carries the health, circuit breaker and drain state of targets. */
     FACTS(1 << 20, 4 << 20),
-    /** Flow replication. */
     FLOWS(64 << 10, 4 << 20),
-    /**
-     * Whole configurations. Earlier versions count such a connection as malformed; see {@link
-     * Identity#takesConfigLinks}.
-     */
+    /** Carries whole configurations. Older versions reject this kind; see {@link Identity#takesConfigLinks}. */
     CONFIG(16 << 20, 32 << 20);
 
     private final int frameBytes;
@@ -24,12 +20,10 @@ public enum LinkKind {
         this.queueBytes = queueBytes;
     }
 
-    /** The maximum frame size, in bytes. */
     public int frameBytes() {
         return frameBytes;
     }
 
-    /** The size of the send queue for one peer, in bytes. */
     public int queueBytes() {
         return queueBytes;
     }

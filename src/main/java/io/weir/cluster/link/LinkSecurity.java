@@ -8,13 +8,12 @@ package io.weir.cluster.link;
  */
 public record LinkSecurity(Keyring keyring, boolean requireForwardSecrecy) {
 
-    /** Whether an existing session may continue. */
+    /** Whether an established session still meets these requirements and may stay open. */
     boolean allows(Session session) {
         boolean hasKey = session.key() == 0 || keyring.byId(session.key()).isPresent();
         return hasKey && (session.forwardSecret() || !requireForwardSecrecy);
     }
 
-    /** Whether both have the same keys and the same requirement of forward secrecy. */
     boolean isSameAs(LinkSecurity other) {
         return requireForwardSecrecy == other.requireForwardSecrecy && keyring.hasSameKeys(other.keyring);
     }

@@ -51,10 +51,10 @@ public final class Links implements AutoCloseable {
     private record Route(DialTarget callee, LinkKind kind) {}
 
     /**
-     * Opens the port; {@link #start} begins to accept connections.
+     * Opens the listening port. Connections are accepted only after {@link #start} is called.
      *
-     * @param bind address to listen on and to connect from; unspecified: any address of its family
-     * @param self this node's identity; read for each connection, because it contains the node's age
+     * @param bind the address to listen on and to connect from; may be the wildcard address of its family
+     * @param self supplies this node's identity, which is read for each connection because it contains the node's age
      * @throws IOException if the port cannot be opened
      */
     public Links(IpAddress bind, int port, LinkSecurity security, Supplier<Identity> self, LinkHandler handler)
@@ -73,7 +73,6 @@ public final class Links implements AutoCloseable {
         return acceptor.invitations();
     }
 
-    /** Begins to accept connections. */
     public void start() {
         acceptor.open();
     }
@@ -97,9 +96,9 @@ public final class Links implements AutoCloseable {
     }
 
     /**
-     * Sends a frame. The connection is opened when needed.
+     * Queues a frame for a peer, and opens a connection if there is none.
      *
-     * @return false if the queue is full or all links are closed; the frame is dropped
+     * @return false if the frame is dropped, because the queue is full or this object is closed
      */
     public boolean send(DialTarget callee, LinkKind kind, byte[] frame) {
         return !closed && link(callee, kind).offer(frame);
@@ -130,8 +129,8 @@ public final class Links implements AutoCloseable {
     }
 
     /**
-     * Changes the keys and requirements. Connections are replaced if they are no longer allowed, or if another key is
-     * now preferred. Queued frames are lost only if the peer does not meet the requirements.
+     * Changes the keys and security requirements. Outgoing connections are reopened, and incoming connections that are
+     * no longer allowed are closed. Queued frames are lost only if the peer does not meet the new requirements.
      */
     public void use(LinkSecurity next) {
         LinkSecurity old = security.getAndSet(next);
@@ -141,7 +140,6 @@ public final class Links implements AutoCloseable {
         }
     }
 
-    /** The peers that run a version without forward secrecy. */
     public Set<NodeId> withoutForwardSecrecy() {
         return Stream.concat(
                         acceptor.withoutForwardSecrecy(),
@@ -156,13 +154,12 @@ public final class Links implements AutoCloseable {
         closeOnDemand((route, _) -> route.callee().address().equals(address));
     }
 
-    /** Why the last connection to an address failed. Empty if it succeeded, or if nothing was sent recently. */
+    /** Returns why the last connection to an address failed. Empty if it succeeded or there was no recent attempt. */
     public Optional<String> failure(PeerAddress address, LinkKind kind) {
         return Optional.ofNullable(onDemand.get(new Route(DialTarget.at(address), kind)))
                 .flatMap(OutgoingLink::failure);
     }
 
-    /** Number of refused connections and frames for a reason. */
     public long refused(LinkRefusal refusal) {
         return refusals.count(refusal);
     }

@@ -8,12 +8,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends frames of one kind to one address, without ever blocking the sender. It connects, and reconnects when the
- * connection breaks. Frames that are queued at that time are lost; the sender notices through {@link Listener#down} or
- * a missing answer.
+ * Sends frames of one kind to one address, without ever blocking the sender. The link reconnects when its connection
+ * breaks. Frames that are queued at that time are lost, which the sender learns from {@link Listener#down} or from a
+ * missing answer.
  *
- * <p>TCP would take minutes to notice a vanished peer. So frames are followed by a keepalive request, at most twice a
- * second. If that is unanswered for {@link #SILENCE_MILLIS}, the connection is closed.
+ * <p>TCP would take minutes to detect a crashed peer, so the link sends a keepalive request after its frames, at most
+ * twice a second. If the peer does not reply within {@link #SILENCE_MILLIS}, the connection is closed.
  */
 public final class OutgoingLink implements AutoCloseable {
 
@@ -81,24 +81,22 @@ public final class OutgoingLink implements AutoCloseable {
         return !closed && (up || !persistent) && queue.offer(frame);
     }
 
-    /** Id of the current connection's key; empty without a connection. */
     Optional<Long> key() {
         return current.map(DialedConnection::session).map(Session::key);
     }
 
-    /** The peer, if the current connection lacks forward secrecy. */
+    /** Returns the peer's identity if the current connection lacks forward secrecy, and empty otherwise. */
     Optional<Identity> withoutForwardSecrecy() {
         return current.map(DialedConnection::session)
                 .filter(Session::lacksForwardSecrecy)
                 .map(Session::peer);
     }
 
-    /** Why the last connection failed or broke; empty if it is up or was never tried. */
+    /** Returns why the last connection failed or broke. Empty if the link is up or has never tried to connect. */
     Optional<String> failure() {
         return failure;
     }
 
-    /** Whether no frame was sent for this long. */
     boolean isIdle(long millis) {
         return queue.isEmpty() && System.nanoTime() - usedNanos > TimeUnit.MILLISECONDS.toNanos(millis);
     }
@@ -133,7 +131,7 @@ public final class OutgoingLink implements AutoCloseable {
         }
     }
 
-    /** Runs {@link #connect} and logs internal errors. Such an error ends only the current connection. */
+    /** Calls {@link #connect} and logs unexpected exceptions, so that a bug does not stop the link's thread. */
     private boolean connectAndLog() throws InterruptedException {
         try {
             return connect();
@@ -144,7 +142,8 @@ public final class OutgoingLink implements AutoCloseable {
     }
 
     /**
-     * Runs a connection, and its replacements after key changes, until one breaks. Returns whether any was established.
+     * Connects and sends frames until the connection breaks, reconnecting whenever the keys change. Returns whether a
+     * connection was established.
      */
     private boolean connect() throws InterruptedException {
         boolean connected = false;

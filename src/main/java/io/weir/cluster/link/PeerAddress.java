@@ -21,7 +21,6 @@ public record PeerAddress(String host, int port) {
         return new PeerAddress(seed.host(), seed.port());
     }
 
-    /** Resolves a host name. */
     InetSocketAddress resolve() {
         return new InetSocketAddress(host, port);
     }

@@ -9,9 +9,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Limits the number of incoming connections that have not completed their handshake. A real peer finishes quickly, so
- * the oldest connection is closed when the limit is reached. Known peer addresses have a separate limit, so a flood
- * from other addresses never evicts a peer. Callers that have proved that they have the key are never evicted.
+ * Limits the number of incoming connections that have not completed their handshake. At the limit, the oldest
+ * connection is closed, because a real peer finishes quickly. Addresses of known peers have a separate limit, so a
+ * flood from other addresses never evicts a peer. Authenticated connections are never evicted.
  */
 final class PendingHandshakes {
 
@@ -25,7 +25,7 @@ final class PendingHandshakes {
     private final Set<Caller> proven = new HashSet<>();
     private final Set<InetAddress> peers = new LinkedHashSet<>();
 
-    /** A connection in its handshake. */
+    /** An incoming connection that has not completed its handshake yet. */
     static final class Caller {
 
         private final InetAddress address;
@@ -45,20 +45,20 @@ final class PendingHandshakes {
             }
         }
 
-        /** Why this node closed the connection; empty if it did not. */
+        /** Returns why this node closed the connection, or empty if this node has not closed it. */
         synchronized Optional<LinkRefusal> rejection() {
             return rejection;
         }
     }
 
-    /** @param hangUp closes the connection */
+    /** Registers a new connection. {@code hangUp} is called to close the connection if it is rejected. */
     Caller enter(InetAddress address, Runnable hangUp) {
         Caller caller = new Caller(address, hangUp);
         admit(caller).ifPresent(longest -> longest.reject(LinkRefusal.CROWDED));
         return caller;
     }
 
-    /** Adds a caller, and returns the caller that is evicted for it, if any. */
+    /** Adds a connection. If that exceeds a limit, removes and returns the older connection that must be closed. */
     private synchronized Optional<Caller> admit(Caller caller) {
         Deque<Caller> queue = peers.contains(caller.address) ? known : unknown;
         Optional<Caller> evicted = Optional.empty();
@@ -77,7 +77,7 @@ final class PendingHandshakes {
         return evicted;
     }
 
-    /** Exempts an authenticated caller from eviction for the rest of its handshake. */
+    /** Marks a connection as authenticated, so that it is no longer closed to make space for new connections. */
     synchronized void prove(Caller caller) {
         if (unknown.remove(caller) || known.remove(caller)) {
             proven.add(caller);

@@ -6,8 +6,8 @@ import java.util.SequencedSet;
 import java.util.UUID;
 
 /**
- * The nonces of recent callers, so that a replayed handshake is reported as a replay and not as a wrong key. Security
- * does not depend on this, because each session also uses a nonce of the called node.
+ * Remembers the nonces of recent handshakes, so that a replay is reported as such and not as a wrong key. Security does
+ * not depend on this class, because the session keys also depend on a fresh nonce of the accepting node.
  */
 final class RecentNonces {
 

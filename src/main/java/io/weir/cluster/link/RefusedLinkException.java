@@ -3,7 +3,7 @@ package io.weir.cluster.link;
 import java.io.IOException;
 import java.util.Optional;
 
-/** The peer violated the protocol. The code that reads the connection must close it. */
+/** Thrown when a peer violates the protocol. The code that catches this must close the connection. */
 final class RefusedLinkException extends IOException {
 
     private static final long serialVersionUID = 1;
@@ -32,6 +32,6 @@ final class RefusedLinkException extends IOException {
 
     @Override
     public synchronized Throwable fillInStackTrace() {
-        return this; // no stack trace, because unauthenticated callers can cause thousands of these
+        return this; // skip the stack trace, because unauthenticated callers can cause thousands of exceptions
     }
 }

@@ -5,21 +5,22 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 
 /**
- * The answer to {@link Hello}, unencrypted: {@code WEIR}, version (1 byte), verdict (1), the id of the chosen key (8)
- * and a nonce (32). The version determines the rest of the handshake. Unencrypted connections use version 1.
+ * The answer to {@link Hello}. It is unencrypted and contains {@code WEIR}, the version (1 byte), the result code (1),
+ * the id of the chosen key (8) and a nonce (32). Connections without encryption always use version 1.
  */
 record Reply(byte version, Verdict verdict, long key, byte[] nonce) {
 
     enum Verdict {
-        /** Accepted. All later frames are encrypted with the chosen key, or unencrypted if the caller offered none. */
+        /** The connection is accepted. Later frames are encrypted with the chosen key, if the caller offered any. */
         TAKEN,
         /**
-         * This node has none of the caller's keys, or only one of the two nodes uses encryption. Not authenticated:
-         * anybody may have sent it.
+         * The answering node has none of the caller's keys, or only one of the two nodes uses encryption. This reply is
+         * not authenticated, so it could be forged.
          */
         NO_KEY,
         /**
-         * This node requires a newer version. Not authenticated. A caller of version 1 reads only the version field.
+         * The caller's protocol version is too old. This reply is not authenticated. A caller of version 1 does not
+         * know this code, and fails on the reply's version field instead.
          */
         TOO_OLD
     }

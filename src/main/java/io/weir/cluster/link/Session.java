@@ -15,7 +15,6 @@ record Session(
         EncryptedFrameReader reader,
         EncryptedFrameWriter writer) {
 
-    /** Whether the session is encrypted but has no forward secrecy. */
     boolean lacksForwardSecrecy() {
         return key != 0 && !forwardSecret;
     }

@@ -18,8 +18,8 @@ final class SessionCipher {
     private static final int NONCE_BYTES = 12;
 
     /**
-     * Frames of at least this size use libcrypto if the host has it. A node with few connections never loads the
-     * library.
+     * Frames of at least this size are encrypted with libcrypto, if it is installed. A lightly loaded node sends only
+     * smaller frames, and so never loads the library.
      */
     private static final int LARGE_BYTES = 8 << 10;
 
@@ -37,7 +37,6 @@ final class SessionCipher {
         }
     }
 
-    /** Number of frames that were encrypted or decrypted. */
     long frames() {
         return frames;
     }
@@ -61,9 +60,7 @@ final class SessionCipher {
         }
     }
 
-    /**
-     * Decrypts the next frame into {@code out} and returns its length, or a negative number if authentication fails.
-     */
+    /** Decrypts the next frame into {@code out}. Returns its length, or a negative number if it is not authentic. */
     int open(byte[] sealed, int length, byte[] out) {
         int opened = open(frames, sealed, length, out);
         if (opened >= 0) {

@@ -15,13 +15,13 @@ record SessionKeys(Optional<SessionCipher> byCaller, Optional<SessionCipher> byC
     private static final byte[] BY_CALLED = ClusterKey.ascii("weir link by called");
     private static final byte[] NO_SECRET = new byte[0];
 
-    /** The keys of a session without a key exchange. Without a cluster key, nothing is encrypted. */
+    /** Derives session keys from the cluster key alone. Without a cluster key, the session is not encrypted. */
     static SessionKeys of(Optional<ClusterKey> key, Transcript greetings) {
         return key.map(shared -> derive(shared, NO_SECRET, greetings))
                 .orElseGet(() -> new SessionKeys(Optional.empty(), Optional.empty(), false));
     }
 
-    /** @param secret the secret of the ephemeral keys; empty without forward secrecy */
+    /** @param secret the result of the X25519 key exchange; empty for a session without forward secrecy */
     static SessionKeys derive(ClusterKey key, byte[] secret, Transcript transcript) {
         byte[] salt = transcript.hash();
         return new SessionKeys(

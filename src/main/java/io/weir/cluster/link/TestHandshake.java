@@ -13,8 +13,8 @@ import java.util.UUID;
 import java.util.function.UnaryOperator;
 
 /**
- * A diagnostic handshake with a node. It is run to completion, because nodes of version 1 count an aborted handshake as
- * a refusal. No frame follows, so the caller does not become a member.
+ * Performs a handshake with a node to diagnose connectivity. The handshake is completed, because nodes of version 1
+ * count an aborted handshake as an error. No further frame is sent, so the caller does not join the cluster.
  */
 public final class TestHandshake {
 
@@ -22,13 +22,12 @@ public final class TestHandshake {
 
     private TestHandshake() {}
 
-    /** The outcome of the handshake. */
     public sealed interface Result {}
 
-    /** @param hasFirstKey whether the node has the key that the caller prefers */
+    /** The handshake succeeded. {@code hasFirstKey} says whether the node has the first key of our keyring. */
     public record Answered(Identity node, boolean hasFirstKey) implements Result {}
 
-    /** @param why what the node did wrong, with advice for the operator */
+    /** The handshake failed. {@code why} describes the problem, with advice for the operator. */
     public record Refused(LinkRefusal refusal, String why) implements Result {}
 
     public record Unreachable(String why) implements Result {}
@@ -66,7 +65,7 @@ public final class TestHandshake {
 
     static Session shakeHands(Socket socket, PeerAddress address, LinkSecurity security) throws IOException {
         SecureRandom random = new SecureRandom();
-        // Advertise the called node's own address, because it would keep dialing any other address.
+        // Advertise the called node's own address as ours. The node would keep dialing any other address as a peer.
         Identity self = new Identity(CALLER, UUID.randomUUID(), address, Duration.ZERO);
         UnaryOperator<Identity> atItsAddress = node -> new Identity(CALLER, self.boot(), node.address(), self.age());
         return new Handshake(

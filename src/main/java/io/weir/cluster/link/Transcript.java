@@ -4,8 +4,8 @@ import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 
 /**
- * The running hash of a handshake's unencrypted messages. They are hashed without separators, which is safe because
- * each message's length follows from its content.
+ * The running hash of a handshake's unencrypted messages. The messages are hashed without separators, which is safe
+ * because each message encodes its own length or has a fixed length.
  */
 final class Transcript {
 

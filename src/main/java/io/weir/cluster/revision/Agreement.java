@@ -19,32 +19,31 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Makes all nodes run the same revision. Not thread-safe; time and the network are passed in.
+ * Makes all nodes run the same revision of the configuration. Not thread-safe.
  *
- * <p>A node that proposes a revision asks each live peer to check it. A peer that agrees promises not to agree to
- * another proposal meanwhile. When all have agreed, the proposer stores the revision, which commits it. Each node
- * reports which revisions it has, and the others fetch those that they lack. So after a lost frame, a dead peer or a
- * partition, all nodes still end up with the same {@link History}.
+ * <p>A node that proposes a revision asks each live peer to check it. A peer that agrees will not agree to another
+ * proposal until this one is decided. When all peers have agreed, the proposer commits the revision by storing it. Each
+ * node regularly reports which revisions it has, and the other nodes fetch any that they lack. All nodes therefore end
+ * up with the same {@link History}, even after a lost frame, a crash or a partition.
  */
 public final class Agreement {
 
     private static final long STATUS_EVERY_MS = 1000;
     private static final long FETCH_TIMEOUT_MS = 3000;
 
-    /** How long to wait for a live peer that does not answer. The wait for a dead peer ends much earlier. */
+    /** The timeout for a peer that is alive but does not answer. Dead peers are detected much earlier. */
     private static final long TIMEOUT_MS = 30_000;
 
-    /** Access to the other nodes. */
     public interface Peers {
-        /** The live peers that use revisions. */
+        /** Returns the live peers that take part in sharing the configuration. */
         Set<NodeId> living();
 
-        /** @return false if the frame is dropped */
+        /** Sends a frame to a peer. Returns false if the frame is dropped. */
         boolean send(NodeId peer, ConfigFrame frame);
 
         String nameOf(NodeId peer);
 
-        /** Whether this node is unable to take a VIP. */
+        /** Whether this node is currently unable to take over a VIP. */
         boolean isSelfOut();
     }
 
@@ -60,12 +59,13 @@ public final class Agreement {
             Header revision, Map<String, Long> stranded, int nodes, List<String> failures, List<String> silent) {}
 
     /**
-     * An immutable view of the state, for other threads.
+     * An immutable copy of the agreement's state, for other threads.
      *
-     * @param deadline when the head revision is rolled back unless it is confirmed
+     * @param deadline the time at which the newest revision is rolled back unless an operator confirms it
      * @param behind describes the revisions that a starting node must still fetch
-     * @param hasFitPeer whether a peer runs its newest revision and could take the VIPs
-     * @param isCatchingUp whether a peer has newer revisions, which may confirm the head or settle a split
+     * @param hasFitPeer whether some peer runs its newest revision and could take over the VIPs
+     * @param isCatchingUp whether a peer has newer revisions, which may confirm this node's newest revision or resolve
+     *     a diverged history
      */
     public record View(
             History history,
@@ -110,7 +110,7 @@ public final class Agreement {
         this.peers = peers;
     }
 
-    /** Proposes a revision. If the future fails with a {@link RefusedException}, no node has changed. */
+    /** Proposes a new configuration. If the future fails with {@link RefusedException}, no node has applied it. */
     public CompletableFuture<Outcome> propose(Revision revision, boolean isDryRun, long now) {
         step(now);
         ConfigFrame.Check check = new ConfigFrame.Check(revision, isDryRun);
@@ -171,8 +171,8 @@ public final class Agreement {
     }
 
     /**
-     * Answers a proposal. If its parent revision is missing here, there is no answer until that is fetched; the
-     * proposer repeats its request after each status message.
+     * Answers a proposed revision. If this node lacks the revision's parent, it does not answer yet. The proposer keeps
+     * repeating its request, so it gets an answer once the parent has been fetched.
      */
     private void answer(NodeId from, ConfigFrame.Check check) {
         Revision revision = check.revision();
@@ -212,7 +212,7 @@ public final class Agreement {
         }
     }
 
-    /** The peer's revisions that this node lacks. Oldest first, because a missing parent would look like a split. */
+    /** Lists the revisions to fetch from a peer, oldest first, as a gap would look like a diverged history. */
     private List<String> missing(Status status) {
         History history = replica.history();
         int floor = history.floor();
@@ -233,7 +233,7 @@ public final class Agreement {
         promise = promise.filter(given -> !given.revision().equals(revision));
     }
 
-    /** Call this a few times a second. */
+    /** Advances the current proposal and applies new revisions. Call this a few times a second. */
     public void step(long now) {
         updatePeers();
         proposal.filter(own -> !own.isStored).ifPresent(own -> decide(own, now));
@@ -268,7 +268,7 @@ public final class Agreement {
                                 String.join(", ", silent) + " is alive but does not answer: see its log, or stop it")
                         .filter(_ -> !silent.isEmpty() && now >= own.deadline));
         if (refusal.isEmpty() && silent.isEmpty() && !own.check.isDryRun()) {
-            refusal = replica.add(revision, now); // the commit point
+            refusal = replica.add(revision, now); // storing the revision commits it
         }
         if (refusal.isPresent()) {
             proposal = Optional.empty();
@@ -277,7 +277,7 @@ public final class Agreement {
             finish(own, List.of(), List.of());
         } else if (silent.isEmpty()) {
             own.isStored = true;
-            sendStatus(now); // so that the peers apply the revision in parallel with this node
+            sendStatus(now); // notify the peers first, so that all nodes apply the revision in parallel
         }
     }
 
@@ -350,7 +350,7 @@ public final class Agreement {
                 isCatchingUp());
     }
 
-    /** Whether a peer has newer revisions. False if this node has refused one, because it may never catch up. */
+    /** Whether this node will soon get newer revisions from a peer. Always false if it has refused a revision. */
     private boolean isCatchingUp() {
         int newest = replica.history().head().map(Header::number).orElse(0);
         return replica.refusal().isEmpty()

@@ -3,7 +3,7 @@ package io.weir.cluster.revision;
 
 import java.util.function.Supplier;
 
-/** The author of the changes that the current thread makes. */
+/** Holds the name that is recorded as the author of configuration changes made by the current thread. */
 public final class Author {
 
     private static final ScopedValue<String> NAME = ScopedValue.newInstance();

@@ -14,15 +14,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages that nodes exchange about their configurations. A frame is a list of UTF-8 texts, each preceded by its
- * length (4 bytes). The first text is the type. Later versions may add types and append texts.
+ * The messages that nodes exchange about their configurations. A frame is a list of UTF-8 strings, each preceded by its
+ * length (4 bytes). The first string is the message type. Later versions may add types and append strings.
  */
 public sealed interface ConfigFrame {
 
     /**
-     * A node's state, sent every second and after each change. An absent id is an empty text.
+     * A node's configuration status, sent every second and after each change. An absent id is sent as an empty string.
      *
-     * @param held the ids of the node's revisions
+     * @param held the ids of the revisions that the node has stored
      * @param refused the id of a revision that the node cannot run or store
      * @param proposed the id of the node's pending proposal
      * @param isOut whether the node is unable to take a VIP
@@ -49,15 +49,15 @@ public sealed interface ConfigFrame {
 
     record Copy(Revision revision) implements ConfigFrame {}
 
-    /** The fingerprint of a node's running configuration. Sent every second, even by nodes without revisions. */
+    /** A hash of the sender's running configuration. Sent every second, even if configuration sharing is off. */
     record Serves(String fingerprint, boolean hasRevisions) implements ConfigFrame {}
 
-    /** Asks for {@link Served}. */
+    /** Asks a peer for the text of its running configuration, which it returns in {@link Served}. */
     record Show() implements ConfigFrame {}
 
     record Served(String text) implements ConfigFrame {}
 
-    /** Asks a peer to forget a dead node. */
+    /** Asks a peer to remove a dead node from its member list. */
     record Forget(NodeId node) implements ConfigFrame {}
 
     private List<String> texts() {

@@ -19,12 +19,12 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Estimates from the configured weights how a configuration change affects traffic. */
+/** Estimates how a configuration change affects traffic, based on the configured weights. */
 public final class Effects {
 
     private Effects() {}
 
-    /** @param stranded the connections to targets that the change removes, by proxy */
+    /** Describes a change, one line per proxy. {@code stranded} counts each proxy's connections to removed targets. */
     public static List<String> between(Desired before, Desired after, Map<String, Long> stranded) {
         Map<String, Proxy> changed = new LinkedHashMap<>();
         after.proxies().forEach(proxy -> changed.put(proxy.name(), proxy));

@@ -11,22 +11,21 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The revisions that a node has. Every result depends only on this set, so nodes with the same set agree. */
+/** The configuration revisions that a node has. Nodes that have the same revisions agree on which one to run. */
 public record History(Map<String, Header> all) {
 
     public static final History EMPTY = new History(Map.of());
 
-    /** The number of revisions to keep. */
     static final int KEPT = 200;
 
-    /** The size limit for kept revisions. Each contains the client lists, so fewer are kept if they are large. */
+    /** The limit for the total size of kept revisions, which can be large because they include access lists. */
     private static final int KEPT_BYTES = 128 << 20;
 
     private static final int MIN_KEPT = 10;
 
     /**
-     * After a split, the side with more revisions wins. On a tie, an operator's revision beats an automatic rollback,
-     * and then the earlier revision wins.
+     * Chooses between revisions after the history has diverged, as in a partition. The longer branch wins. On a tie, an
+     * operator's revision wins over an automatic rollback, and after that, the earlier revision wins.
      */
     private static final Comparator<Header> PRECEDENCE = Comparator.comparing(Header::number)
             .thenComparing(header -> !header.isByTimer())
@@ -58,14 +57,14 @@ public record History(Map<String, Header> all) {
         return all.values().stream().max(PRECEDENCE);
     }
 
-    /** The head and its ancestors, the newest first. */
+    /** Returns the revision that all nodes should run, followed by its ancestors, newest first. */
     public List<Header> chain() {
         return Stream.iterate(head(), Optional::isPresent, header -> header.flatMap(child -> get(child.parent())))
                 .map(Optional::orElseThrow)
                 .toList();
     }
 
-    /** Whether an earlier revision has the same text as this one, which is so for rollbacks and confirmations. */
+    /** Whether an earlier revision has the same text as this one, as is the case for rollbacks and confirmations. */
     boolean repeatsText(Header header) {
         return all.values().stream()
                 .anyMatch(other ->
@@ -85,8 +84,8 @@ public record History(Map<String, Header> all) {
     }
 
     /**
-     * The revisions that lost in a split and that no operator has acknowledged. A revision does not count if the
-     * winning side has the same text.
+     * Returns the revisions that were discarded because the history diverged, unless an operator has acknowledged the
+     * loss. A revision is not listed if the winning branch contains the same text.
      */
     public List<Header> lost() {
         List<Header> chain = chain();
@@ -96,7 +95,7 @@ public record History(Map<String, Header> all) {
         Set<String> settled = all.values().stream()
                 .flatMap(header -> header.settles().stream())
                 .collect(Collectors.toSet());
-        // A reinstalled node recreates its first revision from the same file. That is not a new split.
+        // A reinstalled node recreates its first revision from the same file. Do not report that loss a second time.
         Set<String> settledFirstTexts = all.values().stream()
                 .filter(header -> header.parent().isEmpty() && settled.contains(header.id()))
                 .map(Header::withoutLists)
@@ -116,9 +115,9 @@ public record History(Map<String, Header> all) {
     }
 
     /**
-     * Whether a first revision differs from one on the chain only in its client lists, which is not a split: a
-     * reinstalled node stores newer lists, and an earlier version stores none. Lists count only if the chain has one
-     * revision and both revisions store lists.
+     * Whether a node's first revision equals a revision of the winning branch, except for the stored access lists. That
+     * is no conflict, because a reinstalled node stores newer lists, and older versions store none. The lists do matter
+     * if the winning branch has only one revision and both revisions store lists.
      */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()
@@ -127,9 +126,9 @@ public record History(Map<String, Header> all) {
     }
 
     /**
-     * Whether a revision may be an ancestor that a gap (a damaged file, or pruning) has cut off from the chain.
-     * Revisions older than the chain do not indicate a split, because a node that was offline or replaced has them too.
-     * The exception is a change made later than the oldest revision of a chain that has its maximum length.
+     * Whether a revision may belong to the winning branch, separated from it only by a damaged or pruned file. This is
+     * assumed for any revision with a lower number than the branch's oldest, because nodes that were offline still have
+     * such revisions. The exception is a revision that was created after the oldest one of a full-length branch.
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();
@@ -139,7 +138,7 @@ public record History(Map<String, Header> all) {
         return header.number() < oldest.number() && !isNewerChange;
     }
 
-    /** The chain, followed by the revisions before a gap in it, the newest first. */
+    /** Returns the winning revision and its ancestors, newest first, including those beyond a missing revision. */
     public List<Header> ancestry() {
         List<Header> chain = chain();
         Map<String, Header> earlier = new HashMap<>(all);
@@ -154,7 +153,7 @@ public record History(Map<String, Header> all) {
         return Math.clamp(KEPT_BYTES / head.size(), MIN_KEPT, KEPT);
     }
 
-    /** The revision number up to which revisions are pruned. It stays below every {@link #lost} revision. */
+    /** Returns the highest revision number that may be pruned. {@link #lost} revisions are never pruned. */
     int floor() {
         int floor = head().map(head -> head.number() - kept(head)).orElse(0);
         return floor <= 0
@@ -162,7 +161,7 @@ public record History(Map<String, Header> all) {
                 : lost().stream().mapToInt(header -> header.number() - 1).reduce(floor, Math::min);
     }
 
-    /** Finds a revision by its id or, if it is in the {@link #ancestry}, by its number. */
+    /** Finds a revision by its id or its number. Only revisions in the {@link #ancestry} are found by number. */
     public Optional<Header> called(String name) {
         return get(name)
                 .or(() -> ancestry().stream()

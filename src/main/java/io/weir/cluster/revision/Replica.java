@@ -11,14 +11,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's local handling of revisions: stores them, runs the newest one that it can, and rolls back a revision that is
- * not confirmed in time.
+ * Manages configuration revisions on one node. It stores them, runs the newest revision that works, and rolls back a
+ * revision that is not confirmed in time.
  */
 public final class Replica {
 
     private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
 
-    /** The retry interval for a refused revision. The cause may be temporary, such as a failed DNS lookup. */
+    /** The retry interval for a revision that failed to apply, because the cause (such as DNS) may be temporary. */
     private static final long RETRY_MS = 10_000;
 
     private static final long REPAIR_EVERY_MS = 1000;
@@ -72,12 +72,12 @@ public final class Replica {
                 .or(() -> runFailure);
     }
 
-    /** When the head revision is rolled back unless it is confirmed. */
+    /** Returns the time at which the newest revision is rolled back unless an operator confirms it. */
     Optional<Long> deadline() {
         return history.head().filter(head -> head.confirmSeconds() > 0).map(head -> deadlines.get(head.id()));
     }
 
-    /** Checks a proposal and, unless it is a dry run, stages it on disk. */
+    /** Checks whether this node can run a proposed revision. Except in a dry run, also reserves disk space for it. */
     ConfigFrame.Verdict examine(Revision revision, boolean isDryRun) {
         ConfigFrame.Verdict verdict = runner.check(revision, isDryRun);
         try {
@@ -125,7 +125,7 @@ public final class Replica {
         }
     }
 
-    /** Runs the head revision. If that fails, runs the newest usable revision that is newer than the running one. */
+    /** Applies the newest revision. If that fails, tries its ancestors that are newer than the running revision. */
     void follow(long now) {
         if (now >= repairAt) {
             repairAt = now + REPAIR_EVERY_MS;
@@ -153,7 +153,7 @@ public final class Replica {
         tidy();
     }
 
-    /** The revisions to try, best first. Omits a head that was not confirmed in time, even if the rollback failed. */
+    /** Lists the revisions to try, newest first. An unconfirmed revision is left out once its deadline has passed. */
     private List<Header> wanted(long now) {
         if (isOverdue(now) && (runFailure.isEmpty() || now >= retryAt)) {
             Header head = history.head().orElseThrow();

@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * One state of the shared configuration, in the form in which it is stored and sent:
+ * One version of the cluster's shared configuration. A revision is stored and sent in this form:
  *
  * <pre>
  * weir-revision 1
@@ -21,34 +21,34 @@ import java.util.stream.Stream;
  * {:proxies [...]}
  * </pre>
  *
- * Its id is the number and a hash of the whole stored form. Later versions may add lines to the header.
+ * The id consists of the number and a hash of this whole text. Later versions may add lines to the header.
  */
 public record Revision(Header header, String stored) {
 
-    /** Maximum size of the stored form, so that it fits into a frame of 16 MiB. */
+    /** The maximum size of a revision including its header, chosen so that it fits into a 16 MiB frame. */
     public static final int MAX_BYTES = (16 << 20) - 1024;
 
     private static final String VERSION = "weir-revision 1";
     private static final String TIMER = "(timer)";
     private static final Pattern ID = Pattern.compile("[1-9][0-9]{0,8}-[0-9a-f]{16}");
 
-    /** The lines that {@code io.weir.config.StoredList} writes. */
+    /** Matches the comment lines in which {@code io.weir.config.StoredList} embeds access lists in a revision. */
     private static final Pattern LIST = Pattern.compile("^;; weir-list .*\\R?", Pattern.MULTILINE);
 
-    /** @param time milliseconds since 1970, by the clock of the originating node */
+    /** Who created a revision, and where. The time is in milliseconds since 1970, by that node's clock. */
     public record Origin(String author, String node, long time, String note) {}
 
     /**
-     * The metadata of a revision.
+     * The metadata of a configuration revision.
      *
      * @param parent the parent's id; empty for a first revision
-     * @param content a hash of the text
-     * @param withoutLists for a first revision, a hash of the text without its stored client lists; otherwise {@code
-     *     content}
-     * @param isFirstWithLists whether this is a first revision that stores client lists
+     * @param content a hash of the configuration text
+     * @param withoutLists for a first revision, a hash of the text without its embedded access lists; otherwise the
+     *     same as {@code content}
+     * @param isFirstWithLists whether this is a first revision with embedded access lists
      * @param confirmSeconds the time after which the revision is rolled back unless it is confirmed; 0 means never
-     * @param settles the ids of revisions that lost in a split and that this revision acknowledges
-     * @param size the length of the stored form, in characters
+     * @param settles the ids of revisions of a discarded branch, whose loss this revision acknowledges
+     * @param size the length of the revision including its header, in characters
      */
     public record Header(
             String id,
@@ -87,7 +87,7 @@ public record Revision(Header header, String stored) {
                 text));
     }
 
-    /** The automatic rollback of an unconfirmed revision. All nodes create the same one, so it causes no split. */
+    /** Creates the rollback of an unconfirmed revision. All nodes create identical rollbacks, so they agree. */
     static Revision takingBack(Header unconfirmed, String earlierText) {
         long time = unconfirmed.origin().time() + 1000L * unconfirmed.confirmSeconds();
         return of(
@@ -135,7 +135,7 @@ public record Revision(Header header, String stored) {
         return new Revision(header, stored);
     }
 
-    /** Hashes a text without its client lists. Ignores a missing final newline, because storing a list adds one. */
+    /** Hashes a configuration without its embedded access lists, or the final newline that embedding may add. */
     private static String hashWithoutLists(String text) {
         String plain = LIST.matcher(text).replaceAll("");
         return hash(plain.endsWith("\n") ? plain : plain + "\n");
@@ -153,7 +153,7 @@ public record Revision(Header header, String stored) {
         return ID.matcher(text).matches();
     }
 
-    /** The number in an id, or 0 if the text is not an id. */
+    /** Returns the revision number at the start of a revision id, or 0 if the id is malformed. */
     static int numberOf(String id) {
         return isId(id) ? Integer.parseInt(id.substring(0, id.indexOf('-'))) : 0;
     }

@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores revisions in a directory, each in a file named by its id. A committed revision that cannot be written stays in
- * memory until it can be. Not thread-safe.
+ * Stores configuration revisions in a directory, each in a file named after its id. If a committed revision cannot be
+ * written, it is kept in memory until a retry succeeds. Not thread-safe.
  */
 public final class RevisionFiles implements RevisionStore {
 
@@ -40,7 +40,7 @@ public final class RevisionFiles implements RevisionStore {
     private final RunRecord record;
     private final Map<String, Revision> unwritten = new HashMap<>();
 
-    /** The running revision and its parent, kept in memory so that the node can continue or roll back if their files are lost. */
+    /** The running revision and its parent, cached so that the node can run or roll back if their files are lost. */
     private Map<String, Revision> inUse = Map.of();
 
     private Optional<RunRecord.Entry> last;
@@ -135,7 +135,7 @@ public final class RevisionFiles implements RevisionStore {
         }
     }
 
-    /** Stages a revision on disk. Write errors are ignored for a rollback, which must work on a full disk. */
+    /** Writes a revision to a temporary file. Errors are ignored for a rollback, which must work on a full disk. */
     @Override
     public void stage(Revision revision) throws IOException {
         try {
@@ -187,7 +187,7 @@ public final class RevisionFiles implements RevisionStore {
                 + "), so only a rollback is possible: free disk space, or let Weir's user write to that directory");
     }
 
-    /** The error that keeps a revision from being stored, if any. Thread-safe. */
+    /** Returns the error that currently prevents storing revisions, if there is one. Thread-safe. */
     public Optional<String> storageError() {
         return storageError;
     }
@@ -202,7 +202,7 @@ public final class RevisionFiles implements RevisionStore {
                     .toList()) {
                 write(revision);
                 unwritten.remove(revision.id());
-                // The file's modification time is the start of the confirmation timeout.
+                // Restore the original modification time, because the confirmation timeout is measured from that time.
                 Files.setLastModifiedTime(
                         directory.resolve(revision.id()),
                         FileTime.fromMillis(listed.getOrDefault(revision.header(), 0L)));
@@ -234,7 +234,7 @@ public final class RevisionFiles implements RevisionStore {
     /**
      * Records that the node runs a revision.
      *
-     * @param unresolved the revision's host names that have no address, which must not block the next start
+     * @param unresolved the host names in the revision that do not resolve. The next start may proceed without them
      */
     public void markRunning(Revision revision, Set<String> unresolved) {
         inUse = Stream.concat(
@@ -245,7 +245,7 @@ public final class RevisionFiles implements RevisionStore {
         record.write(revision, unresolved);
     }
 
-    /** The run record, which names the revision that the node ran last, even if that revision's file is lost. */
+    /** Returns the record of the revision that the node ran last. It exists even if the revision's file is lost. */
     public Optional<RunRecord.Entry> last() {
         return last;
     }
@@ -255,7 +255,6 @@ public final class RevisionFiles implements RevisionStore {
         return last.map(RunRecord.Entry::id);
     }
 
-    /** The unreadable files of revisions newer than the given number. */
     public List<Path> unreadableAfter(int number) {
         return unreadable.stream()
                 .filter(id -> Revision.numberOf(id) > number)

@@ -29,7 +29,7 @@ public interface RevisionStore {
 
     void remove(Header header) throws IOException;
 
-    /** The id of the revision that the node runs because it cannot run the newest. */
+    /** Returns the id of the older revision that the node runs because the newest revision failed to apply. */
     Optional<String> fallback();
 
     void fallback(Optional<String> id) throws IOException;
@@ -38,24 +38,26 @@ public interface RevisionStore {
         return new History(list().keySet().stream().collect(Collectors.toMap(Header::id, header -> header)));
     }
 
-    /** The id of the revision that the node ran last. */
     Optional<String> lastRun();
 
     /**
-     * Detects deleted revisions, and writes those that exist only in memory.
+     * Detects revision files that were deleted, and writes the revisions that exist only in memory to disk.
      *
-     * @return whether {@link #list} has changed
+     * @return whether the result of {@link #list} has changed
      */
     default boolean repair() {
         return false;
     }
 
-    /** The revisions that a node may start with, the best first. None is older than the last one that ran, unless a confirmation timer has expired. */
+    /**
+     * Lists the revisions that the node may start with, in order of preference. The list contains no revision older
+     * than the one that ran last, unless that revision was not confirmed in time.
+     */
     default List<Header> candidates(long wall) {
         History history = history();
         Optional<Header> newest = history.head()
                 .map(head -> isOverdue(head, wall) ? history.get(head.parent()).orElse(head) : head);
-        // Prefer the last revision that ran: on a full disk, the stored fallback could not be updated.
+        // Trust lastRun() over the stored fallback id, which may be outdated if the disk was full.
         Optional<String> fallback = fallback().map(id -> lastRun().orElse(id));
         return Stream.of(fallback.flatMap(history::get), newest, lastRun().flatMap(history::get))
                 .flatMap(Optional::stream)
@@ -68,8 +70,8 @@ public interface RevisionStore {
     }
 
     /**
-     * The time until an unconfirmed revision is rolled back. If the clock jumped back, this is at most the full
-     * timeout.
+     * Returns the time until an unconfirmed revision is rolled back. The result never exceeds the full timeout, even if
+     * the wall clock has jumped back.
      */
     static long millisLeft(Header header, long storedAt, long wall) {
         long whole = 1000L * header.confirmSeconds();

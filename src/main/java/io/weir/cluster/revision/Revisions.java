@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /**
- * The operator's commands for revisions. If a change throws {@link io.weir.engine.RefusedException}, no node has
- * applied it.
+ * The operator's commands for changing the cluster's configuration. If a command throws {@link
+ * io.weir.engine.RefusedException}, no node has applied the change.
  */
 public interface Revisions {
 
@@ -36,23 +36,22 @@ public interface Revisions {
     /** The seconds until the newest revision is rolled back, if it awaits confirmation. */
     Optional<Long> secondsLeft();
 
-    /** @param name a revision's number or id; empty for the revision that this node runs */
+    /** Reads a revision by its number or id. If the name is empty, reads the revision that this node runs. */
     Revision read(Optional<String> name);
 
-    /** A revision's text, split into the configuration and the comment lines that store its client lists. */
+    /** A revision's text, split into the configuration itself and the comment lines that embed its access lists. */
     record Parts(String text, String lists) {}
 
     default Parts partsOf(Revision revision) {
         return new Parts(revision.text(), "");
     }
 
-    /** @param isDryRun whether all nodes only check the draft, without applying it */
     Result apply(Draft draft, boolean isDryRun);
 
-    /** @param name the revision whose text is restored; empty for the latest revision with a different text */
+    /** Restores the named revision or, if the name is empty, the latest revision with a different text. */
     Result rollback(Optional<String> name, boolean isDryRun);
 
-    /** Confirms a revision that would otherwise be rolled back, and acknowledges a split. */
+    /** Confirms a revision that would otherwise be rolled back. Also acknowledges revisions lost in a partition. */
     Result confirm();
 
     /** Creates a revision by applying a function to the current configuration. Comments in the text are kept. */

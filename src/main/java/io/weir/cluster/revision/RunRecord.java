@@ -19,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records which revision a node runs, outside the directory of the revisions, so that lost files are noticed at startup.
+ * Records which revision a node runs. The record is kept apart from the revision files, so that their loss is noticed.
  *
  * <pre>
  * weir-running 1
@@ -27,9 +27,9 @@ import org.slf4j.LoggerFactory;
  * the revision
  * </pre>
  *
- * @param onDisk the persistent file, with only the revision's header. It is overwritten in place, which also works on a full disk.
- * @param runtimeCopy the file with the whole revision, which is lost at a reboot
- * @param isAdopted whether a data path is pinned. If none is, {@code runtimeCopy} is stale.
+ * @param onDisk a persistent file with only the revision's header; overwritten in place, so a full disk is no problem
+ * @param runtimeCopy a file that has the whole revision but does not survive a reboot
+ * @param isAdopted whether an earlier process left its BPF programs pinned. If not, {@code runtimeCopy} is stale
  */
 public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
 
@@ -39,8 +39,8 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
 
     /**
      * @param content the hash of the revision's text
-     * @param unresolved host names with which the revision ran although they had no address
-     * @param stored the revision, or its header followed by padding
+     * @param unresolved the host names that did not resolve while the revision was running
+     * @param stored the whole revision, or only its header followed by padding
      */
     public record Entry(String id, String content, Set<String> unresolved, String stored) {
 
@@ -52,9 +52,7 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
             return verified(stored);
         }
 
-        /**
-         * Rebuilds the revision from its recorded header and a text, such as the earlier text that a rollback restored.
-         */
+        /** Rebuilds a lost revision from its recorded header and the text of another revision with the same content. */
         Optional<Revision> withText(String text) {
             return verified(headerOf(stored) + text);
         }
@@ -73,7 +71,7 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
         return stored.substring(0, Math.min(stored.length(), stored.indexOf("\n\n") + 2));
     }
 
-    /** The record files that the node would read at startup. */
+    /** Returns the existing files that record the running revision, in the order in which a start reads them. */
     public List<Path> files() {
         return Stream.concat(Stream.of(runtimeCopy).filter(_ -> isAdopted), Stream.of(onDisk))
                 .filter(Files::exists)
@@ -124,7 +122,7 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
         }
     }
 
-    /** Deletes a record that could not be updated, because the node could otherwise start with an older revision. */
+    /** Deletes a file that could not be updated, or its stale content would make the node start an older revision. */
     private static void discard(Path file, IOException failed) {
         LOG.warn("cannot record the running revision in {}: {}", file, failed.getMessage());
         lineFile(file).remove();

@@ -7,9 +7,9 @@ import java.util.Optional;
 /** Applies revisions to the running node. */
 public interface Runner {
 
-    /** Checks whether the node can run a revision. {@link Verdict#stranded} is needed only for a dry run. */
+    /** Checks whether the node can run a revision. Only a dry run needs to count connections to removed targets. */
     Verdict check(Revision revision, boolean isDryRun);
 
-    /** Runs a revision. On failure, returns the error, and the node keeps its previous configuration. */
+    /** Applies a revision. On failure, the node keeps its previous configuration and the error is returned. */
     Optional<String> run(Revision revision);
 }

@@ -22,12 +22,12 @@ import java.util.OptionalDouble;
 import java.util.Set;
 
 /**
- * How the {@link Conditions} of one target change its configured weight at one moment.
+ * Describes how a target's health, circuit breaker and drain currently reduce its configured weight.
  *
- * @param halfOpenShare the target's share of its weight while its circuit is half-open
- * @param recoveryPercent the target's share of its weight while it recovers; otherwise 100
+ * @param halfOpenShare the fraction of its weight that the target gets while its circuit is half-open
+ * @param recoveryPercent the percentage of its weight that the target gets during slow start; otherwise 100
  * @param keepsDatagrams whether the target keeps its existing UDP clients while it is drained
- * @param doubt why the target counts as unhealthy, if this node has not seen it fail
+ * @param doubt why the target counts as unhealthy although no check on this node has failed, if that is the case
  */
 public record Adjustment(
         List<Exclusion> exclusions,
@@ -70,7 +70,7 @@ public record Adjustment(
         return halfOpenShare.isPresent() ? result.halfOpen(halfOpenShare.getAsDouble()) : result;
     }
 
-    /** The adjustments of all targets whose weight differs from the configured one. */
+    /** Computes an adjustment for each target whose current weight differs from its configured weight. */
     static Map<ProxyTarget, Adjustment> all(Conditions conditions, CheckResults checks, Desired desired, long now) {
         Set<ProxyTarget> adjusted = ConditionCopies.adjusted(conditions);
         checks.own().forEach((target, result) -> {
@@ -129,7 +129,6 @@ public record Adjustment(
                         since, desired.settings().control().health().recoveryStep(), now));
     }
 
-    /** The proxy's own circuit breaker settings, or else the global ones. */
     public static CircuitBreaker breaker(Proxy proxy, Desired desired) {
         return proxy.circuitBreaker()
                 .or(() -> desired.settings().control().circuitBreaker())

@@ -14,19 +14,19 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * The results of this node's own health checks, and the cluster's reports. A target's health is the first of these that
- * exists:
+ * The results of this node's own health checks, and the health reports of the cluster. A target's health is taken from
+ * the first of these sources that is available:
  * <ol>
- * <li>an operator's broadcast, until a check sees the target's health change
+ * <li>the health that an operator has broadcast to all nodes, until a check sees the target's health change
  * <li>a peer's report of a failure, until this node has checked again
  * <li>this node's own result
  * <li>a peer's report, if this node does not check the target at all
  * </ol>
  *
- * @param own this node's results. A new target is UNKNOWN until its first result, with an error if the check could not
- *     run
+ * @param own this node's results. A new target is UNKNOWN until it has been checked; an UNKNOWN result with an error
+ *     means that the check could not run
  * @param localFaults the targets whose check failed because this host has no route or link to them
- * @param reports the cluster's latest fact about each target
+ * @param reports the cluster's latest health report about each target
  */
 public record CheckResults(
         Map<ProxyTarget, HealthStatus> own, Set<ProxyTarget> localFaults, Map<ProxyTarget, Report> reports) {
@@ -34,8 +34,8 @@ public record CheckResults(
     static final CheckResults NONE = new CheckResults(Map.of(), Set.of(), Map.of());
 
     /**
-     * @param peer the author of the fact; empty for this node
-     * @param awaitsCheck whether the fact is a failure that this node has neither confirmed nor refuted yet
+     * @param peer the node that reported the health; empty for this node
+     * @param awaitsCheck whether the report is a failure that this node has not yet verified with its own check
      */
     record Report(SharedFact.Health fact, Optional<NodeId> peer, String peerName, boolean awaitsCheck) {
 
@@ -50,7 +50,6 @@ public record CheckResults(
         reports = Map.copyOf(reports);
     }
 
-    /** The target's effective health; empty if it is unknown. */
     Optional<HealthStatus> health(ProxyTarget target, long now) {
         Report report = reports.get(target);
         HealthStatus here = own.get(target);
@@ -61,7 +60,7 @@ public record CheckResults(
         return Optional.ofNullable(here).filter(result -> result.status() != Status.UNKNOWN);
     }
 
-    /** The error of a target's {@link #health}, with the name of the peer that saw it. */
+    /** Returns the error of a target's failed health check, with the name of the peer if a peer ran the check. */
     public String text(ProxyTarget target, HealthStatus health) {
         return health.text(peer ->
                 Optional.ofNullable(reports.get(target)).map(Report::peerName).orElse(peer.name()));
@@ -77,23 +76,22 @@ public record CheckResults(
                 : UnhealthyOrigin.NONE;
     }
 
-    /** This node's own result; UNKNOWN without one. */
+    /** Returns the result of this node's own checks of the target, or UNKNOWN if there is none. */
     public Status status(ProxyTarget target) {
         return Optional.ofNullable(own.get(target)).map(HealthStatus::status).orElse(Status.UNKNOWN);
     }
 
-    /** The error of this node's own result; empty without one. */
+    /** Returns the error from this node's own checks of the target, or an empty string if there is none. */
     public String error(ProxyTarget target) {
         return Optional.ofNullable(own.get(target)).map(HealthStatus::error).orElse("");
     }
 
-    /** Whether this node's own result for the target has this status. */
     boolean is(ProxyTarget target, Status status) {
         HealthStatus here = own.get(target);
         return here != null && here.status() == status;
     }
 
-    /** The failures that peers have reported, and that this node must check at once. */
+    /** Returns the failures that peers have reported and that this node must verify with an immediate check. */
     public Map<ProxyTarget, SharedFact.Health> awaitingCheck() {
         Map<ProxyTarget, SharedFact.Health> failures = new HashMap<>();
         reports.forEach((target, report) -> {
@@ -104,19 +102,18 @@ public record CheckResults(
         return failures;
     }
 
-    /** Whether this node may leave a target's checks to peers: it is healthy here, and no node reports it as failed. */
+    /** Whether the target is healthy here and no peer's check has failed, so that peers may take over its checks. */
     public boolean isUndisputed(ProxyTarget target) {
         Report report = reports.get(target);
         return is(target, Status.HEALTHY) && (report == null || report.fact.healthy() || report.fact.byHand());
     }
 
-    /** Whether the cluster's latest fact is a failure that a peer or an operator reported. */
+    /** Whether the latest health report about the target is a failure, reported by a peer or by an operator. */
     boolean isFailedForPeer(ProxyTarget target) {
         Report report = reports.get(target);
         return report != null && !report.fact.healthy() && (report.peer.isPresent() || report.fact.byHand());
     }
 
-    /** Whether the target is new and its first check has not ended. */
     public boolean awaitsFirstCheck(ProxyTarget target) {
         return is(target, Status.UNKNOWN) && error(target).isEmpty();
     }
@@ -125,7 +122,6 @@ public record CheckResults(
         return own.isEmpty() && reports.isEmpty();
     }
 
-    /** A copy with only the matching targets. */
     CheckResults only(Predicate<ProxyTarget> kept) {
         return new CheckResults(
                 ConditionCopies.only(own, kept),

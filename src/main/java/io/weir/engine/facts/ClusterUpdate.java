@@ -13,13 +13,13 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Changes of the cluster's shared facts.
+ * Changes of the target state (health, circuits, drains and overrides) that the nodes of a cluster share.
  *
- * @param self this node, whose own facts are included too
+ * @param self this node's id. The update can include state that this node reported itself
  * @param counts the peers' remaining connections to drained targets
  * @param connections this node's connections to newly drained targets, which the engine fills in
  * @param draining the peers that a drain must wait for; empty if unchanged
- * @param unshared the kinds of facts whose sharing was switched off. Earlier facts of these kinds are discarded first
+ * @param unshared the kinds of state that are no longer shared. They are discarded before the changes are applied
  * @param names gives each node's display name
  */
 public record ClusterUpdate(
@@ -35,7 +35,6 @@ public record ClusterUpdate(
         Function<NodeId, String> names)
         implements Event.ExternalFact {
 
-    /** An update without health overrides, in which all kinds are still shared. */
     public ClusterUpdate(
             NodeId self,
             Map<ProxyTarget, SharedFact.Health> health,
@@ -47,7 +46,7 @@ public record ClusterUpdate(
         this(self, health, circuits, drains, Map.of(), counts, connections, draining, Set.of(), NodeId::name);
     }
 
-    /** An update that discards all earlier facts of these kinds. */
+    /** Creates an update that discards the peers' state of these kinds, because they are no longer shared. */
     public static ClusterUpdate without(NodeId self, Set<Kind> unshared) {
         return new ClusterUpdate(
                 self,
@@ -73,7 +72,7 @@ public record ClusterUpdate(
         draining = draining.map(Set::copyOf);
     }
 
-    /** @param drain the start time of the drain that the connections were counted for */
+    /** The peers' connection counts for one drain, which is identified by its start time. */
     public record PeersCounted(HybridTime drain, Map<NodeId, Long> connections) {
         public PeersCounted {
             connections = Map.copyOf(connections);
@@ -102,7 +101,6 @@ public record ClusterUpdate(
         return unshared.contains(kind) ? later : ConditionCopies.merged(earlier, later);
     }
 
-    /** A copy with only the facts about matching targets. */
     ClusterUpdate only(Predicate<ProxyTarget> known) {
         return new ClusterUpdate(
                 self,

@@ -11,14 +11,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** Copies of {@link Conditions} and its maps, with some targets changed or left out. */
+/** Helpers that make modified copies of the immutable {@link Conditions} and its maps. */
 final class ConditionCopies {
 
     private ConditionCopies() {}
 
     /**
-     * The targets whose weight may differ from the configured one. Healthy targets are left out, because there may be
-     * very many.
+     * Returns the targets whose weight may differ from their configured weight. Targets that are simply healthy are
+     * left out, because there may be very many.
      */
     static Set<ProxyTarget> adjusted(Conditions conditions) {
         Set<ProxyTarget> all = new HashSet<>(conditions.forced().keySet());
@@ -33,7 +33,7 @@ final class ConditionCopies {
         return all;
     }
 
-    /** Whether no target has a condition. Counters are ignored. */
+    /** Whether no target has a check result, override, circuit, drain or slow start. Counters are ignored. */
     static boolean isEmpty(Conditions conditions) {
         return conditions.health().isEmpty()
                 && conditions.forced().isEmpty()
@@ -42,7 +42,6 @@ final class ConditionCopies {
                 && conditions.backSince().isEmpty();
     }
 
-    /** A copy with only the matching targets. */
     static Conditions only(Conditions conditions, Predicate<ProxyTarget> kept) {
         return new Conditions(
                 only(conditions.health(), kept),
@@ -54,7 +53,7 @@ final class ConditionCopies {
                 conditions.tallies());
     }
 
-    /** The entries of the matching targets. Returns the same map object if all targets match. */
+    /** Filters a map by target. Returns the same map instance if no entry is removed. */
     static <V> Map<ProxyTarget, V> only(Map<ProxyTarget, V> map, Predicate<ProxyTarget> kept) {
         if (map.keySet().stream().allMatch(kept)) {
             return map;

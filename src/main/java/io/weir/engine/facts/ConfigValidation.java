@@ -28,7 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/** Refuses a configuration that contradicts itself or that this node cannot carry out. Reports the first problem. */
+/** Rejects a configuration that is inconsistent or that this node cannot run. Only the first problem is reported. */
 final class ConfigValidation {
 
     private static final List<ProxyOption<Optional<Prefixes>>> LISTS = List.of(ProxyOption.ALLOW, ProxyOption.DENY);
@@ -38,7 +38,7 @@ final class ConfigValidation {
     /**
      * Validates a configuration and returns it.
      *
-     * @param state the previous state. Its unchanged proxies are not checked again
+     * @param state the state before the change. Proxies that have not changed are not validated again
      * @throws RefusedException with the first problem
      */
     static Desired checked(Desired desired, State state) {
@@ -68,10 +68,10 @@ final class ConfigValidation {
     }
 
     /**
-     * Fills in client lists that only name a file, using the content that the node has already read. The file is not
-     * opened, because API callers must not be able to make the node read a file.
+     * Resolves access lists that only name a file, using the content that the node has already loaded. The file is not
+     * opened, because API callers must not be able to make the node read arbitrary files.
      *
-     * @throws RefusedException if no running proxy has such a file
+     * @throws RefusedException if no running proxy uses that file
      */
     static Proxy withListFiles(Proxy proxy, State state) {
         Proxy result = proxy;
@@ -104,7 +104,7 @@ final class ConfigValidation {
         }
     }
 
-    /** The previous proxies that have the same names as these. */
+    /** Finds the previous version of each changed proxy, by name. */
     private static Map<String, Proxy> named(List<Proxy> fresh, List<Proxy> before) {
         Set<String> names = new HashSet<>();
         fresh.forEach(proxy -> names.add(proxy.name()));
@@ -121,8 +121,8 @@ final class ConfigValidation {
     }
 
     /**
-     * An unchanged proxy is checked again only if the settings have changed, or if its validity depends on other
-     * proxies.
+     * Validates each proxy's target pools. An unchanged proxy is skipped, unless the global settings have changed or
+     * its validity depends on other proxies.
      */
     private static void refuseAgainstPoolRules(Desired desired, State state, Set<Proxy> fresh) {
         boolean hasSameSettings = state.desired()
@@ -144,7 +144,7 @@ final class ConfigValidation {
         Map<String, String> unresolved = new LinkedHashMap<>();
         for (int i = 0; i < positions.length; i++) {
             Source source = routes.get(i).source();
-            // A host name that is listed without addresses is allowed to stay unresolved.
+            // Reject a host name only if it is missing from the map. An entry without addresses is accepted.
             if (positions[i] < 0
                     && source instanceof Source.Host host
                     && !observed.names().containsKey(host.name())) {

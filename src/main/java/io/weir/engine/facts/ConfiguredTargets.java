@@ -18,12 +18,12 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The targets of a configuration, and those that a change removes. */
+/** Lists the targets of a configuration, and the targets that a configuration change removes. */
 final class ConfiguredTargets {
 
     private ConfiguredTargets() {}
 
-    /** All targets, including former addresses of host names, because DNS may return those again. */
+    /** Returns all targets, including addresses that a host name had earlier, because DNS may return them again. */
     static Set<ProxyTarget> of(Desired desired, Observed observed) {
         return desired.proxies().stream()
                 .flatMap(proxy -> Stream.concat(
@@ -33,8 +33,8 @@ final class ConfiguredTargets {
     }
 
     /**
-     * The targets that a change removes. Compares only the changed proxies and routes, because there may be very many
-     * targets.
+     * Returns the targets that a configuration change removes. Only changed proxies and routes are compared, because
+     * there may be very many targets.
      */
     static Set<ProxyTarget> removed(Desired before, Desired after, Observed observed) {
         int[] positions = Alignment.of(before.proxies(), after.proxies());

@@ -14,12 +14,12 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Finds the decisions of one engine iteration that must be sent to peers. */
+/** Finds the changes of health, circuits and drains that this node has made and must send to its peers. */
 public final class Decisions {
 
     private Decisions() {}
 
-    /** The results of this node's own checks. A failure for lack of a local route or link counts as no result. */
+    /** Converts check results to messages for peers. A failure due to a missing local route counts as unchecked. */
     public static List<Decision> of(Event.HealthChanged changed) {
         List<Decision> decisions = new ArrayList<>();
         changed.targets().forEach((target, result) -> {
@@ -36,10 +36,9 @@ public final class Decisions {
     }
 
     /**
-     * The decisions about circuits and drains.
+     * Lists the circuit and drain changes that this node has made.
      *
-     * @param before the conditions after the peers' facts were applied, and before any other event
-     * @param after the current state
+     * @param before the target state after the peers' updates were applied, so that their changes are not sent back
      */
     public static List<Decision> between(Conditions before, State after) {
         Conditions now = after.conditions();
@@ -65,7 +64,7 @@ public final class Decisions {
         return decisions;
     }
 
-    /** The health overrides that the operator has set or released (empty), for targets that are still configured. */
+    /** Returns the health overrides that the operator has changed. An empty value means that one was removed. */
     public static Map<ProxyTarget, Optional<Boolean>> forced(Conditions before, State after) {
         Map<ProxyTarget, Boolean> now = after.conditions().forced();
         Map<ProxyTarget, Optional<Boolean>> changes = new TreeMap<>();
@@ -88,8 +87,9 @@ public final class Decisions {
     }
 
     /**
-     * The decision about a circuit. There is none if the circuit opened while this host has no route to the target, or
-     * if it closed because its breaker was disabled here or its target was removed.
+     * Returns the circuit change to send to peers, if any. Changes with a local cause are not sent: a circuit that
+     * opened because this host has no route to the target, or one that closed because the breaker was disabled or the
+     * target was removed.
      */
     private static Optional<Decision> circuit(ProxyTarget target, Circuit before, Circuit after, State state) {
         if (after instanceof Circuit.Open open) {

@@ -24,19 +24,19 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Anything that can change the desired contents of the data path. */
+/** An input to the engine: a command or an observation that can change what the data path should do. */
 public sealed interface Event {
 
     /**
-     * A request for a change. It is answered with a {@link RefusedException}, or with success once the change is
-     * installed.
+     * A request for a change. A command either fails with a {@link RefusedException}, or succeeds once the change is
+     * installed in the data path.
      */
     sealed interface Command extends Event {}
 
-    /** Replaces the whole configuration. Interfaces that the operator attached or detached keep that state. */
+    /** Replaces the whole configuration. Interfaces that the operator has attached or detached stay as they are. */
     record Apply(Desired desired) implements Command {}
 
-    /** Like {@link Apply}, but all or nothing: if the data path refuses any part, the previous configuration is restored. */
+    /** Replaces the whole configuration, and restores the previous one if the kernel refuses any part. */
     record Replace(Desired desired) implements Command {}
 
     record AddProxy(Proxy proxy) implements Command {}
@@ -52,10 +52,10 @@ public sealed interface Event {
     record ReplaceTargets(String proxy, Optional<SourceRoute.Source> route, Group group) implements Command {}
 
     /**
-     * Changes only the weight of one target. Without a source and a host name, the target is in the default group.
+     * Changes the weight of one target. If {@code source} and {@code hostname} are empty, the default group is used.
      *
      * @param hostname the name of an SNI route, normalized as in {@link SniRoute}
-     * @param target the text of the target's destination, or the target's name
+     * @param target the target's destination as text, or the target's configured name
      */
     record SetWeight(
             String proxy, Optional<SourceRoute.Source> source, Optional<String> hostname, String target, int weight)
@@ -66,20 +66,20 @@ public sealed interface Event {
     /** Replaces the SNI route with the same name. */
     record ReplaceSniRoute(String proxy, SniRoute route) implements Command {}
 
-    /** @param hostname the route's name, normalized as in {@link SniRoute} */
+    /** Removes an SNI route. The host name must be normalized as in {@link SniRoute}. */
     record RemoveSniRoute(String proxy, String hostname) implements Command {}
 
-    /** @param hostname the route's name, normalized as in {@link SniRoute} */
+    /** Replaces the targets of an SNI route. The host name must be normalized as in {@link SniRoute}. */
     record ReplaceSniTargets(String proxy, String hostname, Group group) implements Command {}
 
-    /** Attaches the data path to interfaces that no listener uses, or from which it was detached. */
+    /** Attaches the data path to interfaces even if no listener uses them, or reverses an earlier detach. */
     record AttachInterfaces(List<String> names) implements Command {
         public AttachInterfaces {
             names = List.copyOf(names);
         }
     }
 
-    /** Detaches the data path from interfaces until they are attached again, even if a listener names them. */
+    /** Detaches the data path from interfaces, even those with listeners, until they are explicitly attached. */
     record DetachInterfaces(List<String> names) implements Command {
         public DetachInterfaces {
             names = List.copyOf(names);
@@ -92,10 +92,9 @@ public sealed interface Event {
     /** Sets rate limits for new connections. An omitted limit stays unchanged. */
     record LimitRates(RateLimits limits) implements Command {}
 
-    /** Removes all rate limits for new connections. */
     record ClearRateLimits() implements Command {}
 
-    /** Overrides a target's health checks. An empty {@code healthy} releases the override. */
+    /** Forces a target to count as healthy or unhealthy. An empty {@code healthy} removes the override. */
     record ForceHealth(String proxy, Endpoint target, Optional<Boolean> healthy) implements Command {}
 
     /**
@@ -122,13 +121,12 @@ public sealed interface Event {
         }
     }
 
-    /** Gives a drained target its weight back. */
+    /** Cancels a drain, so that the target gets new connections again. */
     record Undrain(Optional<String> proxy, Endpoint target) implements Command {}
 
-    /** @param proxy the proxy; empty for every proxy that has the target */
+    /** Opens, closes or resets a target's circuit in one proxy or, if {@code proxy} is empty, in all proxies. */
     record ForceCircuit(Optional<String> proxy, Endpoint target, CircuitAction action) implements Command {}
 
-    /** The operator's commands for a circuit. */
     enum CircuitAction {
         OPEN,
         CLOSE,
@@ -156,26 +154,24 @@ public sealed interface Event {
         }
     }
 
-    /** An observation, which is never refused. Queued facts of the same kind are merged by {@link #after}. */
+    /** An observation, which unlike a command is never refused. Queued observations of one type are merged. */
     sealed interface Fact extends Event {
-        /**
-         * Merges this fact with an earlier one of the same kind that is still queued. By default, the later one wins.
-         */
+        /** Merges this event with an older queued event of the same type. By default, the older event is discarded. */
         default Fact after(Fact earlier) {
             return this;
         }
     }
 
-    /** A decision of a peer or of an earlier process. The changes that it causes are not sent to peers. */
+    /** State that comes from a peer or from before a restart. The resulting changes are not sent to peers. */
     sealed interface ExternalFact extends Fact permits Restored, ClusterUpdate {}
 
     /**
-     * The state that an earlier process stored. It arrives before the first configuration.
+     * The state that was saved before a restart. This event arrives before the first configuration.
      *
-     * @param conditions the targets' conditions, with health from this node's own checks only
-     * @param overrides see {@link State}
-     * @param circuits the shared facts that set the circuits, so that receiving them again changes nothing
-     * @param drains the shared facts that started the drains
+     * @param conditions the runtime state of the targets, with health from this node's own checks only
+     * @param overrides the interfaces that the operator attached (true) or detached (false)
+     * @param circuits the cluster's circuit state that was already applied, so that it is not applied twice
+     * @param drains the cluster's drain state that was already applied
      * @param draining the peers that the drains were waiting for
      */
     record Restored(
@@ -186,7 +182,7 @@ public sealed interface Event {
             Set<NodeId> draining)
             implements ExternalFact {}
 
-    /** All interfaces of the host, by name. */
+    /** Reports all current interfaces of the host, by name. */
     record LinksChanged(Map<String, Link> links) implements Fact {
         public LinksChanged {
             links = Map.copyOf(links);
@@ -195,7 +191,7 @@ public sealed interface Event {
 
     /**
      * @param index the kernel's interface index, which changes if the interface is recreated
-     * @param networks the networks of the interface's addresses, if clients can arrive through it
+     * @param networks the subnets of the interface's addresses; empty if clients cannot arrive through the interface
      */
     record Link(int index, Set<Cidr> networks) {
         public Link(int index) {
@@ -204,8 +200,8 @@ public sealed interface Event {
     }
 
     /**
-     * The interface on which each target's replies arrive, from the routing table. It is {@code lo} for a target on
-     * this host. Targets without a route are absent.
+     * Reports the interface on which each target's replies arrive, according to the routing table. The interface is
+     * {@code lo} for a target on this host. Targets without a route are left out.
      */
     record PathsChanged(Map<Endpoint, String> interfaces) implements Fact {
         public PathsChanged {
@@ -213,13 +209,13 @@ public sealed interface Event {
         }
     }
 
-    /** Links, addresses, routes or neighbours have changed. Sent even if the change affects no other fact. */
+    /** Signals any change of links, addresses, routes or neighbours, even one that causes no other event. */
     record NetworkChanged() implements Fact {}
 
     /**
-     * The addresses of the host names in routes and targets. Omitted names keep their addresses.
+     * The DNS results for host names in routes and targets. Names that are not in the map keep their addresses.
      *
-     * @param former addresses that the names had before and may return to
+     * @param former addresses that each name had earlier and that DNS may return again
      */
     record NamesResolved(Map<String, List<IpAddress>> addresses, Map<String, List<IpAddress>> former) implements Fact {
         public NamesResolved {
@@ -244,8 +240,8 @@ public sealed interface Event {
 
         /**
          * @param error the last failure's message or, with status UNKNOWN, why no check could be made; may be empty
-         * @param isLocalFault whether the check failed because this host has no route or link to the target. Such a failure says
-         *     nothing about the target, so it is not sent to peers
+         * @param isLocalFault whether the check failed because this host has no route or link to the target. Such a
+         *     failure says nothing about the target, so it is not sent to peers
          */
         public record Checked(HealthTrack.Status status, String error, boolean isLocalFault) {
 

@@ -24,9 +24,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Implements {@code :failback false}: a failed target that a backup has replaced is drained. Drains are stored and
- * shared, so the target stays out across restarts and on all nodes. Such a drain ends when the operator ends it, or
- * when the target is needed again.
+ * Implements {@code :failback false} by draining a failed target once a backup has replaced it. Drains are saved and
+ * shared with peers, so the target stays out of service across restarts and on all nodes. The drain ends when the
+ * operator cancels it, or when no backup can replace the target any longer.
  */
 public final class Failovers {
     private final State state;
@@ -40,9 +40,10 @@ public final class Failovers {
     }
 
     /**
-     * Starts and ends failover drains. Returns the same state object if nothing changes.
+     * Drains the targets that a backup has replaced, and ends such drains for targets that are needed again. Returns
+     * the same state instance if nothing changes.
      *
-     * @param planned the weights that were planned for this state
+     * @param planned the proxies with the weights that were computed for this state
      */
     public static State settled(State state, Stream<ProxyStatus> planned, long now) {
         if (state.adjustments().isEmpty()) {
@@ -72,8 +73,8 @@ public final class Failovers {
     }
 
     /**
-     * Classifies a group's targets as needed, or as replaced by a backup. A drain applies to all groups of a proxy, so
-     * it continues as long as the target is replaced in any group.
+     * Adds each target of a group to {@code needed} if it must serve, or to {@code replaced} if a backup serves
+     * instead. A drain affects all groups of a proxy, so it lasts as long as the target is replaced in any group.
      */
     private void sort(
             String proxy, Group group, List<TargetStatus> targets, Set<ProxyTarget> needed, Set<ProxyTarget> replaced) {
@@ -102,9 +103,7 @@ public final class Failovers {
                         .isPresent();
     }
 
-    /**
-     * Whether a target has failed for all nodes. A failure seen only here must not drain it everywhere.
-     */
+    /** Whether a target's failure is cluster-wide. A failure that only this node sees must not start a drain. */
     private boolean hasFailedForAll(ProxyTarget target) {
         Cluster.Sync sync =
                 state.requireDesired().settings().control().cluster().sync();

@@ -17,10 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/**
- * Applies the health check results of this node and its peers. {@link CheckResults} defines which result takes
- * precedence.
- */
+/** Applies the health check results of this node and its peers, with the precedence of {@link CheckResults}. */
 final class HealthFold {
 
     private static final HealthStatus UNCHECKED = new HealthStatus(Status.UNKNOWN, "", 0);
@@ -34,7 +31,7 @@ final class HealthFold {
         Map<ProxyTarget, Report> reports = new HashMap<>(before.reports());
         changed.targets().forEach((target, change) -> {
             boolean isUnchecked = before.is(target, Status.UNKNOWN);
-            if (change.isEmpty() && !isUnchecked) { // keep UNKNOWN: the target was added again meanwhile
+            if (change.isEmpty() && !isUnchecked) { // a re-added target stays UNKNOWN
                 own.remove(target);
                 localFaults.remove(target);
             }
@@ -90,13 +87,13 @@ final class HealthFold {
                 now);
     }
 
-    /** Marks new targets as unchecked, so that they get no connections yet. The state must have a configuration. */
+    /** Marks new targets as unchecked, so that they get no connections before their first health check. */
     static CheckResults withUnchecked(State state, Set<ProxyTarget> added) {
         Desired desired = state.desired().orElseThrow();
 
         Set<String> proxies = added.stream().map(ProxyTarget::proxy).collect(Collectors.toSet());
         Map<ProxyTarget, HealthStatus> own = new HashMap<>(state.checks().own());
-        Set<ProxyTarget> seen = new HashSet<>(); // the first group that has a target decides how it is checked
+        Set<ProxyTarget> seen = new HashSet<>(); // if several groups have a target, use the first one's check
         for (Proxy proxy : desired.proxies()) {
             if (proxies.contains(proxy.name()) && proxy.isChecked(desired.settings())) {
                 proxy.groups().flatMap(group -> group.targets().stream()).forEach(target -> {
@@ -117,7 +114,7 @@ final class HealthFold {
                 own, state.checks().localFaults(), state.checks().reports());
     }
 
-    /** Stores the results, and starts the recovery of targets that are no longer down. */
+    /** Stores health check results, and begins slow start for targets that are no longer down. */
     private static State with(State state, CheckResults results, Set<ProxyTarget> changed, long now) {
         Map<ProxyTarget, HealthStatus> health = new HashMap<>(state.conditions().health());
         Map<ProxyTarget, Long> backSince = new HashMap<>(state.conditions().backSince());
@@ -140,8 +137,8 @@ final class HealthFold {
     }
 
     /**
-     * Whether the target is known to be down. A peer's unconfirmed report does not count, so that the target skips slow
-     * start if this node's own check passes.
+     * Whether the target is known to be down. A failure that only a peer has reported does not count, so that no slow
+     * start is needed if this node's own check then passes.
      */
     private static boolean isDown(Optional<HealthStatus> health, UnhealthyOrigin doubt) {
         return doubt == UnhealthyOrigin.NONE

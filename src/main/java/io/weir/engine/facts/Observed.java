@@ -18,7 +18,7 @@ import java.util.Set;
  * @param links all interfaces, by name
  * @param paths the interface that leads to each target
  * @param names the addresses of host names
- * @param former addresses that the names had before and may return to. Their conditions are kept
+ * @param former addresses that each name had earlier. Their health and drain state is kept, in case they return
  */
 public record Observed(
         Optional<Map<String, Event.Link>> links,
@@ -45,20 +45,18 @@ public record Observed(
         return withNames(more, Map.of());
     }
 
-    /** A copy with these resolved names added. Returns this object if nothing changed, as after most DNS refreshes. */
+    /** Returns a copy with these DNS results added, or this same instance if they change nothing. */
     public Observed withNames(Map<String, List<IpAddress>> more, Map<String, List<IpAddress>> moreFormer) {
         Map<String, List<IpAddress>> allNames = merged(names, more);
         Map<String, List<IpAddress>> allFormer = merged(former, moreFormer);
         return allNames == names && allFormer == former ? this : new Observed(links, paths, allNames, allFormer);
     }
 
-    /** Merges two maps of names. Returns the first map itself if nothing changed. */
     private static Map<String, List<IpAddress>> merged(
             Map<String, List<IpAddress>> before, Map<String, List<IpAddress>> more) {
         return before.entrySet().containsAll(more.entrySet()) ? before : ConditionCopies.merged(before, more);
     }
 
-    /** The interfaces on which a proxy currently listens. */
     public List<String> interfaces(Proxy proxy) {
         return proxy.withLoopback(interfaces(proxy.listen()));
     }
@@ -72,7 +70,7 @@ public record Observed(
         return listen.interfacesAmong(networks);
     }
 
-    /** The prefixes of a route's source: for a host name, one for each address. */
+    /** Returns the client prefixes that a source route matches. A host name yields one prefix per address. */
     public List<Cidr> prefixes(Source source) {
         return switch (source) {
             case Source.Prefix prefix -> List.of(prefix.cidr());

@@ -10,11 +10,10 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The facts last received from the peers, kept so that receiving them again changes nothing.
+ * The circuit and drain state last received from the peers. It is kept so that a repeated update is not applied twice.
  *
  * @param draining the peers that a drain must wait for
- * @param circuits the latest circuit facts
- * @param drains the latest drain facts, with the peers' remaining connections
+ * @param drains the latest state of each drain, with the peers' remaining connections
  */
 record PeerFacts(
         Set<NodeId> draining, Map<ProxyTarget, SharedFact.Circuit> circuits, Map<ProxyTarget, Elsewhere> drains) {
@@ -27,14 +26,13 @@ record PeerFacts(
         drains = Map.copyOf(drains);
     }
 
-    /** @param connections the remaining connections of each peer that has reported since this drain began */
+    /** A cluster-wide drain, with the number of connections that each peer has reported for it. */
     record Elsewhere(SharedFact.Drain drain, Map<NodeId, Long> connections) {
         Elsewhere {
             connections = Map.copyOf(connections);
         }
     }
 
-    /** Whether there is no fact about any target. */
     boolean isEmpty() {
         return circuits.isEmpty() && drains.isEmpty();
     }
@@ -51,7 +49,7 @@ record PeerFacts(
         return new PeerFacts(draining, circuits, other);
     }
 
-    /** The remaining connections of live peers to a drained target. */
+    /** Returns the total number of connections that the peers still have to a drained target. */
     long remaining(ProxyTarget target) {
         return connections(target).entrySet().stream()
                 .filter(entry -> draining.contains(entry.getKey()))
@@ -59,7 +57,7 @@ record PeerFacts(
                 .sum();
     }
 
-    /** The peers that have not reported their connections since the drain began. */
+    /** Returns the peers that have not yet reported a connection count for the target's current drain. */
     Set<NodeId> uncounted(ProxyTarget target) {
         Set<NodeId> uncounted = new HashSet<>(draining);
         uncounted.removeAll(connections(target).keySet());
@@ -72,12 +70,11 @@ record PeerFacts(
                 .orElse(Map.of());
     }
 
-    /** Forgets the counts of an earlier drain, because a new one began here. */
+    /** Discards the peers' connection counts for a target's previous drain, when this node starts a new drain. */
     PeerFacts forgettingDrain(ProxyTarget target) {
         return drains.containsKey(target) ? withDrains(ConditionCopies.minus(drains, target)) : this;
     }
 
-    /** A copy with only the matching targets. */
     PeerFacts only(Predicate<ProxyTarget> kept) {
         return new PeerFacts(draining, ConditionCopies.only(circuits, kept), ConditionCopies.only(drains, kept));
     }

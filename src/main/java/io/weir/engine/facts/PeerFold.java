@@ -14,8 +14,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Applies the cluster's shared facts. These include this node's own facts, merged with those of its peers. A fact that
- * is already known changes nothing.
+ * Applies the cluster's shared target state (health, overrides, circuits, drains) to the engine's state. An update may
+ * include changes that this node made itself. Applying the same update twice changes nothing.
  */
 final class PeerFold {
 
@@ -33,7 +33,7 @@ final class PeerFold {
                 case HEALTH -> HealthFold.withoutReports(next, now);
                 case CIRCUIT -> withoutPeerCircuits(next, update.self());
                 case DRAIN -> withoutPeerDrains(next, update.self(), now);
-                case FORCED -> next; // FactExchange releases the peers' overrides
+                case FORCED -> next; // FactExchange cancels the peers' overrides itself
             };
         }
         Set<ProxyTarget> present = ConfiguredTargets.of(next.desired().get(), next.observed());
@@ -135,7 +135,7 @@ final class PeerFold {
                 drains.merge(
                         target,
                         Drain.start(start, now),
-                        (drain, _) -> drain.on(start, now).state()); // keeps a drain that is already running
+                        (drain, _) -> drain.on(start, now).state()); // a running drain continues
             }
         });
         return known.equals(state.peers().drains()) ? state : withDrains(state, drains, known);

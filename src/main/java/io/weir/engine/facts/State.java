@@ -22,15 +22,15 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * The desired configuration and the observed facts. Both are empty until they are known, because a plan without them
- * would tear down the forwarding that an earlier process left running.
+ * The engine's complete state. The configuration and the interfaces are empty until they are known, so that the engine
+ * does not tear down the forwarding that was set up before a restart.
  *
  * @param desired the configuration, including all runtime changes
  * @param overrides the interfaces that the operator attached (true) or detached (false)
- * @param conditions the runtime state of the targets
- * @param adjustments how the conditions currently change the targets' weights
- * @param peers the facts last received from the peers
- * @param checks the check results from which the health in the conditions is derived
+ * @param conditions the runtime state of the targets, such as their health and drains
+ * @param adjustments how that runtime state currently changes the targets' weights
+ * @param peers the circuit and drain state last received from the peers
+ * @param checks the check results from which the targets' health is derived
  */
 public record State(
         Optional<Desired> desired,
@@ -48,12 +48,12 @@ public record State(
         overrides = Map.copyOf(overrides);
     }
 
-    /** The state that an earlier process has left, without a configuration. */
+    /** Creates the state from what was saved before a restart. The result has no configuration yet. */
     static State of(Event.Restored restored, Observed observed) {
         Conditions conditions = restored.conditions();
         Map<ProxyTarget, PeerFacts.Elsewhere> drains = new HashMap<>();
         restored.drains().forEach((target, fact) -> {
-            if (conditions.isDrained(target)) { // skip facts that the engine had not applied yet
+            if (conditions.isDrained(target)) { // skip drains that were saved before they took effect
                 drains.put(target, new PeerFacts.Elsewhere(fact, Map.of()));
             }
         });
@@ -67,14 +67,14 @@ public record State(
                 new CheckResults(conditions.health(), Set.of(), Map.of()));
     }
 
-    /** The conditions that may be sent to peers. The health of targets to which this host has no route is left out. */
+    /** Returns the target state to send to peers, without the health of targets that this host has no route to. */
     public Conditions shareableConditions() {
         Map<ProxyTarget, HealthStatus> health = new HashMap<>(conditions.health());
         health.keySet().removeAll(checks.localFaults());
         return conditions.withHealth(health);
     }
 
-    /** Whether the configuration and the interfaces are known, so that a plan can be made. */
+    /** Whether both the configuration and the interfaces are known. Only then can the BPF maps be computed. */
     public boolean isComplete() {
         return desired.isPresent() && links().isPresent();
     }
@@ -85,7 +85,6 @@ public record State(
                 new RefusedException(RefusedException.Reason.NOT_CONFIGURED, "no configuration has been applied yet"));
     }
 
-    /** The circuit breaker settings that apply to a target. */
     CircuitBreaker breaker(ProxyTarget target) {
         return requireDesired().proxies().stream()
                 .filter(proxy -> proxy.name().equals(target.proxy()))
@@ -170,7 +169,7 @@ public record State(
         return new State(desired, overrides, observed, conditions, adjustments, other, checks);
     }
 
-    /** The state at this time, with recoveries and adjustments updated. */
+    /** Advances the state to the given time, by recomputing time-dependent weights such as those of slow start. */
     public State at(long now) {
         if (desired.isEmpty() || ConditionCopies.isEmpty(conditions) && checks.isEmpty() && adjustments.isEmpty()) {
             return this;
@@ -188,7 +187,7 @@ public record State(
                 checks);
     }
 
-    /** Discards the conditions of targets that are no longer configured. */
+    /** Discards the runtime state of targets that are no longer configured. */
     private State withConfiguredTargetsOnly() {
         if (ConditionCopies.isEmpty(conditions) && peers.isEmpty() && checks.isEmpty() || desired.isEmpty()) {
             return this;
@@ -207,7 +206,7 @@ public record State(
         return desired.proxies().stream().anyMatch(proxy -> proxy.isChecked(desired.settings()));
     }
 
-    /** The names of the proxies whose targets are checked. */
+    /** Returns the names of the proxies that have health checks. */
     private static Set<String> checked(Desired desired) {
         return desired.proxies().stream()
                 .filter(proxy -> proxy.isChecked(desired.settings()))

@@ -21,7 +21,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
-/** {@code state' = fold(state, event, now)}: applies an event, or refuses a command that contradicts the state. */
+/** Computes the next state from the current state and an event. Commands that contradict the state are refused. */
 public final class StateFold {
 
     private StateFold() {}
@@ -73,7 +73,7 @@ public final class StateFold {
                 state.desired().isEmpty() ? state : state.with(TargetFold.counted(state, counted, now));
             case Event.LinksChanged changed -> state.with(state.observed().withLinks(changed.links()));
             case Event.PathsChanged changed -> state.with(state.observed().withPaths(changed.interfaces()));
-            case Event.NetworkChanged _ -> state; // affects only the data path's caches, not the plan
+            case Event.NetworkChanged _ -> state; // Reconciliation handles this event; it changes no state
             case Event.NamesResolved resolved ->
                 state.with(state.observed().withNames(resolved.addresses(), resolved.former()));
         };
@@ -87,8 +87,8 @@ public final class StateFold {
     }
 
     /**
-     * Refuses a new listener on a missing interface, because its name is probably wrong. An interface that was already
-     * configured may come back.
+     * Rejects a new listener on an interface that does not exist, because the name is probably a typo. A missing
+     * interface that the previous configuration already used is accepted, because it may come back.
      */
     private static Desired withInterfaces(Desired next, State state) {
         Set<String> known = new HashSet<>();

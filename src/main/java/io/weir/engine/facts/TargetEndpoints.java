@@ -12,12 +12,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Endpoints of targets: one for an address, one for each address of a host name. */
+/** Resolves configured targets to endpoints. A target with a host name has one endpoint for each of its addresses. */
 public final class TargetEndpoints {
 
     private TargetEndpoints() {}
 
-    /** A target's endpoints, sorted so that all nodes have the same order. Empty while its host name is unresolved. */
+    /** Returns a target's endpoints, sorted so that all nodes agree on the order. Empty for an unresolved name. */
     public static List<Endpoint> endpoints(Target target, Observed observed) {
         return switch (target.destination()) {
             case Destination.Fixed fixed -> List.of(fixed.endpoint());
@@ -33,7 +33,7 @@ public final class TargetEndpoints {
                 .toList();
     }
 
-    /** The former endpoints of a proxy's host names, which DNS may return again. */
+    /** Returns the endpoints that a proxy's host names resolved to earlier and that DNS may return again. */
     static Stream<Endpoint> former(Proxy proxy, Observed observed) {
         return observed.former().isEmpty()
                 ? Stream.of()
@@ -44,7 +44,6 @@ public final class TargetEndpoints {
                                 : Stream.of());
     }
 
-    /** The distinct endpoints of all of a proxy's groups. */
     public static Stream<Endpoint> endpoints(Proxy proxy, Observed observed) {
         return proxy.groups()
                 .flatMap(group -> group.targets().stream())

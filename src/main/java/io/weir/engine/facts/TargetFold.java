@@ -28,7 +28,7 @@ final class TargetFold {
 
     private TargetFold() {}
 
-    /** Counts failed checks as circuit errors, like failed connections. The state must have a configuration. */
+    /** Counts failed health checks as errors for the circuit breakers. The state must have a configuration. */
     static Conditions failed(State state, Event.ChecksFailed failed, long now) {
         Conditions conditions = state.conditions();
         Desired desired = state.desired().orElseThrow();
@@ -44,7 +44,7 @@ final class TargetFold {
         return conditions;
     }
 
-    /** Applies the data path's counters to circuits and drains. The state must have a configuration. */
+    /** Updates circuit breakers and drains from the data path's counters. The state must have a configuration. */
     static Conditions counted(State state, Event.Counted counted, long now) {
         Conditions before = state.conditions();
         Desired desired = state.desired().orElseThrow();
@@ -79,8 +79,8 @@ final class TargetFold {
     }
 
     /**
-     * The increase of a target's counters since the previous reading. Zero for the first reading, and if the target's
-     * index was reused, which resets the counters.
+     * Returns the increase of a target's counters since the previous reading. The result is zero for the first reading,
+     * and if the counters were reset because the target's map index was reused.
      */
     private static Sample sample(@Nullable Tally before, @Nullable Tally after) {
         if (before == null
@@ -105,8 +105,8 @@ final class TargetFold {
     }
 
     /**
-     * Applies a circuit transition. Closing starts the target's recovery. A closed circuit without errors is not
-     * stored.
+     * Applies a state change of a circuit breaker. When the circuit closes, the target begins slow start. A closed
+     * circuit without errors is removed from the map.
      */
     static Conditions with(Conditions conditions, ProxyTarget target, Transition<Circuit> to, long now) {
         Circuit before = conditions.circuits().getOrDefault(target, Circuit.CLOSED);
@@ -206,7 +206,7 @@ final class TargetFold {
                     .on(force.action().event(), state.breaker(target), now);
             note(refusals, target, to);
             conditions = with(conditions, target, to, now);
-            if (force.action() == Event.CircuitAction.RESET) { // a reset gives the target all of its weight at once
+            if (force.action() == Event.CircuitAction.RESET) { // a reset skips slow start
                 conditions = conditions.withBackSince(ConditionCopies.minus(conditions.backSince(), target));
             }
         }
@@ -234,7 +234,7 @@ final class TargetFold {
         }
     }
 
-    /** Refuses the command only if no proxy can carry it out. */
+    /** Throws if the command was refused in every proxy that has the target. */
     private static void requireAny(List<ProxyTarget> targets, List<String> refusals) {
         if (refusals.size() == targets.size()) {
             throw new RefusedException(Reason.NOT_NOW, String.join("; ", refusals));

@@ -12,15 +12,15 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 
 /**
- * The {@code :allow} and {@code :deny} lists of a proxy. Lists are compared by id, so their prefixes need not be read
- * back from the kernel.
+ * The {@code :allow} and {@code :deny} lists of a proxy. Two instances are compared only by their checksum, so that the
+ * prefixes never have to be read back from the kernel.
  *
  * @param id a checksum of both lists, or 0 if there are none
  */
 public record AccessList(long id, Optional<Prefixes> allowed, Optional<Prefixes> denied) {
     public static final AccessList NONE = known(0);
 
-    /** An installed list, of which only the id is known. */
+    /** Represents lists that are already installed in the kernel, and of which only the checksum was read back. */
     public static AccessList known(long id) {
         return new AccessList(id, Optional.empty(), Optional.empty());
     }
@@ -33,7 +33,7 @@ public record AccessList(long id, Optional<Prefixes> allowed, Optional<Prefixes>
         return new AccessList(id, allowed, denied);
     }
 
-    /** Passes each prefix and whether it is allowed to the consumer. If a prefix occurs twice, the later one wins. */
+    /** Calls the consumer with each prefix and whether it is allowed. For a repeated prefix, the last call counts. */
     public void forEach(BiConsumer<Cidr, Boolean> rule) {
         for (Family family : Family.values()) {
             rule.accept(new Cidr(new IpAddress(family, 0, 0), 0), allowed.isEmpty());

@@ -6,32 +6,32 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Counts the active flows of targets. The engine needs the counts during drains, and before it reuses the index of a
- * removed target.
+ * Counts the active flows of targets. The engine needs the counts during drains, and before it reuses the BPF map entry
+ * of a removed target.
  */
 @FunctionalInterface
 public interface ActiveFlows {
 
     /**
-     * The number of flows that use a target's index: open, closing and half-open flows, and shadows.
+     * Returns the number of flows to a target, including closing and half-open flows and flows replicated from peers.
      *
-     * @param target the target's index
+     * @param target the target's index in the data path
      * @throws DataplaneException if the counters cannot be read
      */
     long flowsOn(int target);
 
     /**
-     * The number of open and half-open flows from one proxy to a target, which a drain waits for. By default, the flows
-     * of all proxies are counted.
+     * Returns the number of open and half-open flows from one proxy to a target. A drain waits for these flows. The
+     * default implementation counts the flows of all proxies.
      *
-     * @param proxy the proxy's number
+     * @param proxy the proxy's number in the data path
      */
     default long flowsOn(int proxy, int target) {
         return flowsOn(target);
     }
 
     /**
-     * The open connections of all proxies except these, by target index.
+     * Counts the open connections of all proxies whose numbers are not in the given set, by target index.
      *
      * @throws DataplaneException if the counters cannot be read
      */
@@ -40,15 +40,16 @@ public interface ActiveFlows {
     }
 
     /**
-     * The age of each proxy's oldest flow that has not ended, by the proxy's number. Peers' flows are included. Walks the flow table.
+     * Scans the flow table for the age of each proxy's oldest live flow, including flows replicated from peers.
      *
+     * @return the ages by proxy number
      * @throws DataplaneException if the table cannot be read
      */
     default Map<Integer, Duration> oldestFlows() {
         return Map.of();
     }
 
-    /** The highest proxy number that may still have connections, including removed proxies; 0 if there is none. */
+    /** Returns the highest id of any current or removed proxy that may still have connections, or 0 if none has. */
     default int highestProxy() {
         return 0;
     }

@@ -5,12 +5,12 @@ import io.weir.model.Settings;
 import java.util.Map;
 import java.util.Optional;
 
-/** The kernel's maps and hooks. Only the engine's thread calls this, so each map has one writer in user space. */
+/** Access to the BPF maps and programs. Only the engine's thread calls it, so user space has a single writer. */
 public interface Dataplane extends AutoCloseable {
 
     /**
-     * Reads back everything that is installed, including the pins of an earlier process. A restart then writes only the
-     * differences.
+     * Reads the current maps and attachments, including those that an earlier process has pinned. After a restart, the
+     * engine therefore has to write only the differences.
      *
      * @throws DataplaneException if a map cannot be read
      */
@@ -24,15 +24,15 @@ public interface Dataplane extends AutoCloseable {
     void apply(Write write);
 
     /**
-     * Removes entries that are unused after the writes of a change.
+     * Removes map entries that have become unused. Called after all writes of a change.
      *
      * @throws DataplaneException if the kernel refuses
      */
     default void tidy() {}
 
     /**
-     * Loads the programs for SNI routes, unless they are loaded. If the kernel refuses them, SNI routes can still be
-     * written, but their listeners accept no connections.
+     * Loads the BPF programs for SNI routes, unless they are already loaded. If the kernel refuses the programs, SNI
+     * routes can still be written, but their listeners accept no connections.
      *
      * @return why the kernel refuses the programs, with advice; empty on success
      * @throws DataplaneException if loading fails for another reason

@@ -15,11 +15,11 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The actual or desired contents of the data path's maps and hooks. The keys are those of the BPF maps.
+ * The actual or desired contents of the data path's BPF maps, and its attachments to interfaces.
  *
- * @param targets the endpoints, by index
- * @param slots the contents of the Maglev tables, by slice
- * @param groups the slice of each group and address family
+ * @param targets the targets' endpoints, by their index in the target map
+ * @param slots the contents of each Maglev table, by its position in the array that holds all tables
+ * @param groups the position of the Maglev table for each target group and address family
  * @param services the listeners
  * @param routes the source routes and SNI routes
  * @param ports the PORT_* bits of bpf/abi/abi.h, by port number
@@ -36,12 +36,11 @@ public record Image(
         Map<String, Hook> hooks,
         Parameters parameters) {
 
-    /** An image without any entries. */
     public static Image empty(Parameters parameters) {
         return new Image(Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), parameters);
     }
 
-    /** The numbers of all groups that listeners or routes use. */
+    /** Returns the numbers of all target groups that a listener or route refers to. */
     public Set<Integer> usedGroups() {
         Set<Integer> used = new HashSet<>();
         services.values().forEach(service -> used.add(service.group()));
@@ -49,14 +48,14 @@ public record Image(
         return used;
     }
 
-    /** A range of the slots array. No image contains {@link #EMPTY}: a group without targets has no entry instead. */
+    /** The position of one Maglev table in the array of all tables. {@link #EMPTY} stands for "no table". */
     public record Slice(int offset, int size) {
         public static final Slice EMPTY = new Slice(0, 0);
     }
 
     /**
-     * The target index of each slot, compared by content. Packed, because a boxed table of 655,373 slots would take 13
-     * MB.
+     * The contents of a Maglev table, which has one target index per slot. The indices are stored unboxed, because a
+     * boxed table of 655,373 slots would take 13 MB.
      *
      * @param staying the draining targets, which have no slot but keep their existing UDP flows
      */
@@ -74,7 +73,6 @@ public record Image(
             return new Slots(PackedIndices.copyOf(targets));
         }
 
-        /** A new array with the target index of each slot. */
         public int[] toArray() {
             return PackedIndices.copyOf(targets).toArrayOfInts();
         }
@@ -83,22 +81,21 @@ public record Image(
     public record GroupKey(int group, IpAddress.Family family) {}
 
     /**
-     * The key of a listener.
+     * The map key of a listener. A port range is split into aligned blocks, like CIDR prefixes, with one key each.
      *
      * @param address the VIP, or empty for any address on the interface
      * @param interfaceIndex the interface, or 0 with a VIP
      * @param port the port, or the first port of a block
-     * @param portBits 0 for a single port. For a block of a port range, the number of leading bits that its ports share
+     * @param portBits the prefix length of a block of ports, or 0 for a single port
      */
     public record ServiceKey(
             Optional<IpAddress> address, int interfaceIndex, int port, int portBits, Protocol protocol) {
 
-        /** A listener on one port. */
         public ServiceKey(Optional<IpAddress> address, int interfaceIndex, int port, Protocol protocol) {
             this(address, interfaceIndex, port, 0, protocol);
         }
 
-        /** The keys for a port range: one for a single port, otherwise one for each block. */
+        /** Returns the keys that cover a port range: one key for each aligned block of ports. */
         public static List<ServiceKey> of(
                 Optional<IpAddress> address, int interfaceIndex, PortRange ports, Protocol protocol) {
             return ports.isOnePort()
@@ -120,17 +117,17 @@ public record Image(
 
     public record Service(int proxy, int group, ServiceOptions options) {}
 
-    /** The key of a route, which selects connections of a proxy. */
+    /** The map key of a source route or an SNI route. It selects some of a proxy's connections. */
     public sealed interface Match {
         int proxy();
     }
 
-    /** @param name the server name, normalized as in {@link io.weir.model.SniRoute} */
+    /** The map key of an SNI route. The name is normalized as in {@link io.weir.model.SniRoute}. */
     public record SniKey(int proxy, String name) implements Match {}
 
     public record RouteKey(int proxy, Cidr source) implements Match {
 
-        /** Explicit because it is faster than the generated method, as in {@link IpAddress}. */
+        /** Written out because the equals method that Java generates for a record is slower. */
         @Override
         public boolean equals(Object other) {
             return this == other || other instanceof RouteKey key && proxy == key.proxy && source.equals(key.source);
@@ -145,20 +142,21 @@ public record Image(
     public record Route(int group, boolean persistent) {}
 
     /**
-     * @param interfaceIndex the interface that the data path is attached to
-     * @param mode the desired mode or, in an image that was read back, the actual one
+     * The attachment of the data path to one interface.
+     *
+     * @param mode the desired attach mode or, if the value was read from the kernel, the actual mode
      */
     public record Hook(int interfaceIndex, Settings.XdpMode mode) {}
 
     /**
-     * The contents of the settings map, except for the generation, which the data path increments itself.
+     * The global settings of the data path, except for the generation counter, which is incremented automatically.
      *
      * @param ranges one bit for each block of 1,024 ports that overlaps a listener's port range
-     * @param hashKey the secret for choosing a target
+     * @param hashKey the secret key of the hash that chooses a target
      * @param guarded the interfaces on which clients can reach targets only through listeners
      * @param maxConnections the connection limits of targets, by index
-     * @param retiring the interfaces that stay attached only for the connections of former listeners, by index. The
-     *     values are the numbers of the existing proxies that listened there
+     * @param retiring maps each interface that stays attached only for the connections of removed listeners to the
+     *     numbers of the existing proxies that used to listen there
      */
     public record Parameters(
             Settings.Timeouts timeouts,
@@ -177,19 +175,17 @@ public record Image(
             guarded = Set.copyOf(guarded);
         }
 
-        /** Parameters without port ranges or guards. */
         public Parameters(Settings.Timeouts timeouts, boolean events, boolean totals, int seed, RateLimits limits) {
             this(timeouts, events, totals, seed, limits, 0, HashKey.NONE, Set.of(), Map.of(), Map.of());
         }
 
-        /** A copy with new values for the fields that are stored outside the settings map. */
+        /** Returns a copy with new values for the three fields that are stored in BPF maps of their own. */
         public Parameters with(
                 Set<Integer> interfaces, Map<Integer, Integer> connections, Map<Integer, Set<Integer>> retiring) {
             return new Parameters(
                     timeouts, events, totals, seed, limits, ranges, hashKey, interfaces, connections, retiring);
         }
 
-        /** Parameters without rate limits. */
         public Parameters(Settings.Timeouts timeouts, boolean events, boolean totals, int seed) {
             this(timeouts, events, totals, seed, RateLimits.NONE);
         }

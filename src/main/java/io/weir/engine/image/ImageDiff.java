@@ -15,9 +15,9 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * {@code diff(installed, image)}: the writes that lead from one image to the other. Their order never leaves a reference to a
- * missing entry: first add settings, targets, slots, groups, ports, routes, listeners and hooks; then remove hooks, listeners,
- * routes, ports, groups and targets.
+ * Computes the writes that change the installed map contents into the desired ones. The writes are ordered so that no
+ * entry ever refers to a missing entry. Additions come first: settings, targets, Maglev tables, groups, ports, routes,
+ * listeners and attachments. Removals follow: attachments, listeners, routes, ports, groups and targets.
  */
 public final class ImageDiff {
 
@@ -61,9 +61,9 @@ public final class ImageDiff {
                 Write.PutSlots::new);
         puts(installed.groups(), image.groups(), GROUPS, Write.PutGroup::new);
         Set<Integer> next = groupsOfNewUsers();
-        // Remove a group's obsolete address families before new listeners or routes start to use the group.
+        // Remove a group's stale IPv4 or IPv6 table now, so that new listeners and routes never use that table.
         removes(installed.groups(), image.groups(), GROUPS, ImageDiff::emptied, key -> next.contains(key.group()));
-        // Set the new port bits first. The old ones are cleared further below.
+        // Only add bits to the port map here. Obsolete bits are cleared later, in removals().
         new TreeMap<>(SharedMap.without(image.ports(), installed.ports())).forEach((port, bits) -> {
             int before = installed.ports().getOrDefault(port, 0);
             if ((before | bits) != before) {
@@ -109,7 +109,7 @@ public final class ImageDiff {
                 .forEach(entry -> writes.add(write.apply(entry.getKey(), entry.getValue())));
     }
 
-    /** The entries that are new or have another value. */
+    /** Returns the entries of {@code after} that are missing from {@code before} or have a different value there. */
     private static <K, V> Map<K, V> changed(Map<K, V> before, Map<K, V> after) {
         Map<K, V> changed = new HashMap<>();
         SharedMap.without(after, before).forEach((key, value) -> {
@@ -120,7 +120,7 @@ public final class ImageDiff {
         return changed;
     }
 
-    /** The groups that new or changed listeners and routes will use. */
+    /** Returns the numbers of the target groups that new or changed listeners and routes refer to. */
     private Set<Integer> groupsOfNewUsers() {
         Set<Integer> groups = new HashSet<>();
         changed(installed.services(), image.services()).values().forEach(service -> groups.add(service.group()));

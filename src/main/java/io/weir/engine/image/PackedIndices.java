@@ -5,7 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.RandomAccess;
 
-/** An immutable list of integers, four bytes each. */
+/** An immutable list of integers, backed by an int array to avoid boxing. */
 final class PackedIndices extends AbstractList<Integer> implements RandomAccess {
 
     private final int[] values;
@@ -13,7 +13,7 @@ final class PackedIndices extends AbstractList<Integer> implements RandomAccess 
 
     private PackedIndices(int[] values) {
         this.values = values;
-        this.hash = Arrays.hashCode(values); // equals List.hashCode of the same integers
+        this.hash = Arrays.hashCode(values); // same result as List.hashCode()
     }
 
     static PackedIndices copyOf(int[] values) {

@@ -20,12 +20,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A proxy's options in the data path's {@code struct service}. The engine compares and writes this record as a whole.
- * It has only fields that the data path stores, so that reading it back gives an equal record.
+ * A proxy's options, as stored in the data path's {@code struct service}. This record has only fields that the data
+ * path stores, so that the engine can compare it with the value that it reads back from the kernel.
  *
  * @param helloTimeout how long to wait for a client's TLS hello; zero if the listener does not read one
- * @param sources the configured source addresses, sorted
- * @param guePort the GUE port, or 0 without GUE
+ * @param sources the configured source NAT addresses, sorted
+ * @param guePort the UDP port for Generic UDP Encapsulation (GUE), or 0 without GUE
  */
 public record ServiceOptions(
         Set<Flag> flags,
@@ -36,16 +36,18 @@ public record ServiceOptions(
         AccessList access,
         ProxyOptions ofFlows) {
 
-    /** No option is set. */
     public static final ServiceOptions NONE = new ServiceOptions(Set.of(), Duration.ZERO);
 
-    /** How long to wait for a TLS hello: enough for two retransmissions. Server-first protocols are delayed by it. */
+    /**
+     * The default wait for a TLS ClientHello. It allows for two retransmissions. Protocols in which the server speaks
+     * first, such as SMTP, are delayed by this time.
+     */
     private static final Duration HELLO_TIMEOUT = Duration.ofSeconds(3);
 
-    /** The hello timeout if silent clients are rejected. Longer, because browsers connect long before they send. */
+    /** The wait for a ClientHello if silent clients are rejected. It is long, because browsers preconnect. */
     private static final Duration HELLO_TIMEOUT_BEFORE_REJECT = Duration.ofSeconds(30);
 
-    /** {@code enum service_flag}, in the order of its bits. Pinned maps store them, so add new flags at the end. */
+    /** Mirrors {@code enum service_flag} in bit order. Add new flags at the end, as pinned maps outlive upgrades. */
     public enum Flag {
         ROUTES,
         PERSISTENT,
@@ -72,17 +74,15 @@ public record ServiceOptions(
         sources = List.copyOf(sources);
     }
 
-    /** Options without source addresses. */
     public ServiceOptions(Set<Flag> flags, Duration helloTimeout) {
         this(flags, helloTimeout, List.of(), 0);
     }
 
-    /** Options without retries, access lists or per-proxy flow options. */
     public ServiceOptions(Set<Flag> flags, Duration helloTimeout, List<IpAddress> sources, int guePort) {
         this(flags, helloTimeout, sources, guePort, 0, AccessList.NONE, ProxyOptions.NONE);
     }
 
-    /** {@code struct proxy_options}. A timeout of 0 means that the global timeout applies. */
+    /** Mirrors {@code struct proxy_options}. A timeout of 0 means that the global timeout applies. */
     public record ProxyOptions(
             long establishedSeconds,
             long udpSeconds,
@@ -110,7 +110,6 @@ public record ServiceOptions(
         }
     }
 
-    /** The options of a proxy's listeners for one protocol. */
     public static ServiceOptions of(Proxy proxy, Protocol protocol, Settings settings) {
         Set<Flag> flags = Stream.of(Flag.values())
                 .filter(flag -> applies(flag, proxy, protocol, settings))

@@ -14,8 +14,8 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable map that is split into pieces. A modified copy shares all unchanged pieces with the original. So the
- * cost of a change, and of comparing two versions, depends on the size of the change and not on that of the map.
+ * An immutable map that is split into 1,024 pieces by hash. A modified copy shares all unchanged pieces with the
+ * original, so changing a map and comparing two versions both cost time in proportion to the size of the change.
  */
 public final class SharedMap<K, V> extends AbstractMap<K, V> {
 
@@ -42,7 +42,7 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
         return edit.done();
     }
 
-    /** The entries of {@code map} that may differ from {@code other}. Pieces that both maps share are skipped. */
+    /** Returns at least those entries of {@code map} that differ from {@code other}, by skipping shared storage. */
     public static <K, V> Map<K, V> without(Map<K, V> map, Map<K, V> other) {
         if (map == other) {
             return Map.of();
@@ -59,7 +59,6 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
         return rest;
     }
 
-    /** Starts a mutable copy. */
     public Edit<K, V> edit() {
         return new Edit<>(this);
     }
@@ -105,7 +104,7 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
         };
     }
 
-    /** A mutable copy. */
+    /** A mutable copy of a {@link SharedMap}, which copies parts of the original only when they are written. */
     public static final class Edit<K, V> {
         private final SharedMap<K, V> before;
         private List<Map<K, V>> pieces;
@@ -123,7 +122,6 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
             return pieces.get(piece(key)).get(key);
         }
 
-        /** @return the previous value */
         @Nullable
         public V put(K key, V value) {
             V old = get(key);
@@ -134,7 +132,6 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
             return old;
         }
 
-        /** @return the previous value */
         @Nullable
         public V remove(K key) {
             V old = get(key);

@@ -9,7 +9,6 @@ import java.util.Set;
 @FunctionalInterface
 public interface TargetCounters {
 
-    /** A data path that counts nothing. */
     TargetCounters NONE = targets -> Map.of();
 
     /**

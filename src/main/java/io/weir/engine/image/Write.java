@@ -2,17 +2,17 @@ package io.weir.engine.image;
 
 import io.weir.model.Endpoint;
 
-/** One change of the data path. */
+/** One change to the data path's BPF maps or attachments. */
 public sealed interface Write {
 
     record PutTarget(int index, Endpoint endpoint) implements Write {}
 
     record RemoveTarget(int index, Endpoint endpoint) implements Write {}
 
-    /** Fills a slice that no group uses. */
+    /** Writes a Maglev table into a part of the table array that no target group uses yet. */
     record PutSlots(Image.Slice slice, Image.Slots slots) implements Write {}
 
-    /** Switches a group to a slice atomically. {@link Image.Slice#EMPTY} removes the group. */
+    /** Atomically points a target group at a Maglev table. {@link Image.Slice#EMPTY} removes the group. */
     record PutGroup(Image.GroupKey group, Image.Slice slice) implements Write {}
 
     record PutService(Image.ServiceKey key, Image.Service service) implements Write {}
@@ -27,14 +27,12 @@ public sealed interface Write {
 
     record RemoveSniRoute(Image.SniKey key) implements Write {}
 
-    /** @param bits the PORT_* bits of bpf/abi/abi.h, or 0 to clear the port */
+    /** Sets a port's PORT_* bits (see bpf/abi/abi.h). A value of 0 clears the port. */
     record PutPort(int port, int bits) implements Write {}
 
     record PutParameters(Image.Parameters parameters) implements Write {}
 
-    /**
-     * Attaches the data path to an interface, or changes its mode. Does nothing if it is already attached in that mode.
-     */
+    /** Attaches the data path to an interface in the given mode, unless it is already attached in that mode. */
     record Attach(String interfaceName, Image.Hook hook) implements Write {}
 
     record Detach(String interfaceName) implements Write {}

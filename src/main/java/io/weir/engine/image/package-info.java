@@ -1,5 +1,6 @@
 /**
- * The contents of the data path as values (maps, table slices and hooks), the writes that turn one image into the next,
- * and the interfaces through which the engine writes and counts. Uses only the model.
+ * Describes the data path's BPF maps and attachments as an immutable value, called an image. This package also has the
+ * writes that turn one image into the next, and the interfaces through which the engine writes maps and reads counters.
+ * It depends only on the model.
  */
 package io.weir.engine.image;

@@ -20,12 +20,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 
 /**
- * Runs the thread that owns the state. It takes events from the mailbox, passes them to the {@link Reconciliation} and
- * publishes a {@link Snapshot}. All other threads only send events. Tests call {@link #runOnce} instead of starting the
- * thread.
+ * Runs the one thread that owns the load balancer's state. The thread takes events from a queue, passes them to {@link
+ * Reconciliation} and publishes a {@link Snapshot}. All other threads only send events. Tests call {@link #runOnce}
+ * instead of starting the thread.
  *
- * <p>Nothing is written until a configuration and the interfaces are known. Until then, the data path of an earlier
- * process keeps forwarding.
+ * <p>The engine writes nothing to the kernel until it knows the configuration and the interfaces. Until then, the data
+ * path that an earlier process installed keeps forwarding.
  */
 public final class Engine implements AutoCloseable {
 
@@ -38,7 +38,7 @@ public final class Engine implements AutoCloseable {
     private final Mailbox mailbox = new Mailbox();
     private final SnapshotPublisher publisher = new SnapshotPublisher(notices, routes);
 
-    /** Owned by the thread that runs the loop. */
+    /** Only the engine's thread may use this object. */
     private final Reconciliation reconciliation;
 
     private volatile boolean closed;
@@ -52,46 +52,43 @@ public final class Engine implements AutoCloseable {
         this.clock = clock;
     }
 
-    /** An engine without peers, on the system's monotonic clock. */
     public Engine(Dataplane dataplane, ActiveFlows activeFlows, TargetCounters tallies) {
         this(dataplane, activeFlows, tallies, Outbox.NONE);
     }
 
-    /** An engine on the system's monotonic clock. */
     public Engine(Dataplane dataplane, ActiveFlows activeFlows, TargetCounters tallies, Outbox outbox) {
         this(dataplane, activeFlows, tallies, () -> System.nanoTime() / 1_000_000, outbox);
     }
 
     /**
-     * Sends a command without blocking.
+     * Queues a command without blocking.
      *
-     * @return the first snapshot after the change is installed. Fails with {@link RefusedException} if the command
-     *     contradicts the state or the mailbox is full; then nothing has changed. Fails with {@link DataplaneException}
-     *     if the kernel refused; then the engine retries.
+     * @return a future for the first snapshot after the change is installed. It fails with {@link RefusedException},
+     *     and nothing has changed, if the command contradicts the state or the queue is full. It fails with {@link
+     *     DataplaneException} if the kernel refused a write, which the engine then retries.
      */
     public CompletableFuture<Snapshot> submit(Command command) {
         return mailbox.put(command);
     }
 
-    /** Sends a fact. Does not block and is never refused. */
+    /** Queues an observation, such as a health check result. This never blocks or fails. */
     public void tell(Fact fact) {
         mailbox.put(fact);
     }
 
-    /** The latest snapshot. */
     public Snapshot snapshot() {
         return publisher.latest();
     }
 
-    /** The internal state behind the latest snapshot. Immutable. */
+    /** Returns the immutable internal state from which the latest snapshot was made. */
     public State state() {
         return publisher.latestState();
     }
 
     /**
-     * Waits for a snapshot of another generation.
+     * Waits for a snapshot that is newer than the given generation.
      *
-     * @return the latest snapshot, which has the same generation after a timeout or if the engine was closed
+     * @return the latest snapshot, which is not newer if the timeout expired or the engine was closed
      * @throws InterruptedException if the thread is interrupted while waiting
      */
     public Snapshot awaitAfter(long generation, Duration timeout) throws InterruptedException {
@@ -102,7 +99,7 @@ public final class Engine implements AutoCloseable {
         return closed;
     }
 
-    /** Milliseconds of the engine's clock. Times in snapshots are on this clock. */
+    /** Returns the time in milliseconds, on the clock that all times in snapshots refer to. */
     public long now() {
         return clock.getAsLong();
     }
@@ -112,17 +109,15 @@ public final class Engine implements AutoCloseable {
         return lastTurn;
     }
 
-    /** Publishes a notice that does not come from the engine, such as a change of a VIP or a node. */
+    /** Publishes a notice on behalf of another component, such as a change of a VIP or of a cluster member. */
     public void announce(Notice notice) {
         notices.tell(notice);
     }
 
-    /** Subscribes to all changes from now on. */
     public Subscription<Notice> subscribe(int capacity) {
         return notices.subscribe(capacity);
     }
 
-    /** Subscribes to changes of one kind. */
     public <K extends Notice> Subscription<K> subscribe(int capacity, Class<K> kind) {
         return notices.subscribe(capacity, kind);
     }
@@ -167,7 +162,7 @@ public final class Engine implements AutoCloseable {
         int taken = reconciliation.turn(mailbox, now);
         lastTurn = now;
         if (publisher.latest().generation() != generation) {
-            publisher.wake(); // last, so that callers waiting for a command get the CPU first
+            publisher.wake(); // done last, so that threads waiting for a command's result run first
         }
         return taken;
     }

@@ -22,13 +22,13 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Writes images to the data path and remembers what is installed. If a hook cannot be attached, because another program
- * is attached or the driver refuses, the other writes continue. Any other failure ends the attempt, and the maps are
- * read back before the next one.
+ * Writes the desired map contents and attachments to the kernel, and remembers what is installed. If attaching to an
+ * interface fails, for example because another program is attached, the other writes continue. Any other failure ends
+ * the attempt, and the maps are read back before the next attempt.
  */
 final class Installer {
 
-    /** @param wanted the hook that the kernel refused; empty for a detach. A different hook skips the backoff */
+    /** A failed attach, or a failed detach if {@code wanted} is empty. Only an identical retry is delayed. */
     private record HookFailure(Optional<Hook> wanted, String message, Backoff backoff) {}
 
     private final Dataplane dataplane;
@@ -39,7 +39,7 @@ final class Installer {
         this.dataplane = dataplane;
     }
 
-    /** @throws DataplaneException if the maps have to be read back and cannot be */
+    /** Returns what is installed, and reads it from the kernel if it is unknown. May throw DataplaneException. */
     Image installed() {
         if (installed.isEmpty()) {
             installed = Optional.of(dataplane.read());
@@ -48,8 +48,8 @@ final class Installer {
     }
 
     /**
-     * Refuses to give a proxy its first SNI route if the kernel cannot load the SNI programs, because the proxy would
-     * stop serving. The first configuration is accepted anyway, so that its other proxies can serve.
+     * Refuses to add the first SNI route to a proxy if the kernel cannot load the SNI programs, because the proxy would
+     * stop accepting connections. The initial configuration is exempt, so that its other proxies can start.
      *
      * @throws RefusedException if the change is refused
      */
@@ -75,25 +75,25 @@ final class Installer {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Whether the data path is known to hold exactly this image. */
+    /** Whether the kernel is known to have exactly these map contents and attachments. */
     boolean holds(Image image) {
         return hookFailures.isEmpty() && installed.filter(image::equals).isPresent();
     }
 
     /**
-     * Writes the differences between the installed image and this one.
+     * Writes the differences between the installed map contents and the given ones.
      *
-     * @return the error of each hook that newly failed, by interface
+     * @return the error of each attach or detach that failed for the first time, by interface name
      * @throws DataplaneException if any other write fails
      */
     Map<String, String> install(Image image, long now) {
         Image before = installed();
-        installed = Optional.empty(); // unknown until all writes are done
+        installed = Optional.empty(); // if a write throws, the maps must be read back
         Map<String, Hook> hooks = new HashMap<>(image.hooks());
         Map<String, String> newFailures = new TreeMap<>();
         for (Write write : writes(before, image)) {
             if (write instanceof Write.Detach detach && !newFailures.isEmpty()) {
-                // An attach failed, so the command may be rolled back. Postpone detaching to the next iteration.
+                // After a failed attach, the command may be rolled back, so postpone detaching other interfaces.
                 restore(hooks, detach.interfaceName(), before);
                 continue;
             }
@@ -114,8 +114,8 @@ final class Installer {
     }
 
     /**
-     * The writes for all differences. Failed hooks are written again, because the kernel may have changed them despite
-     * the error.
+     * Lists the writes that are needed. An interface whose attach or detach failed is always written again, because the
+     * kernel may have changed the attachment despite the error.
      */
     private List<Write> writes(Image before, Image image) {
         List<Write> writes = new ArrayList<>(ImageDiff.diff(before, image));
@@ -128,7 +128,7 @@ final class Installer {
         return writes;
     }
 
-    /** Attaches or detaches a hook. Returns the interface's name if that fails. */
+    /** Attaches the data path to an interface or detaches it. Returns the interface's name on failure. */
     private Optional<String> hook(
             Write write, String name, Optional<Hook> wanted, long now, Map<String, String> newFailures) {
         Optional<Backoff> again = Optional.ofNullable(hookFailures.get(name))
@@ -169,12 +169,11 @@ final class Installer {
                 image.parameters());
     }
 
-    /** @throws DataplaneException if the kernel refuses */
     void networkChanged() {
         dataplane.networkChanged();
     }
 
-    /** When a failed hook should be retried, or {@link Long#MAX_VALUE} if none has failed. */
+    /** Returns when to retry a failed attach or detach, or {@link Long#MAX_VALUE} if none has failed. */
     long retryAt() {
         return hookFailures.values().stream()
                 .mapToLong(failure -> failure.backoff().retryAt())
@@ -182,12 +181,12 @@ final class Installer {
                 .orElse(Long.MAX_VALUE);
     }
 
-    /** The error of a hook that is still failing, if any. */
+    /** Returns the error of an attach or detach that is still failing, if there is one. */
     Optional<String> hookError() {
         return hookFailures.values().stream().map(HookFailure::message).sorted().findFirst();
     }
 
-    /** The state of the hooks, for the snapshot. */
+    /** Returns the attach mode or the attach error of each interface, for status reports. */
     SnapshotBuilder.HookOutcome outcome() {
         Map<String, Dataplane.Attachment> reported = dataplane.attachments();
         Map<String, Dataplane.Attachment> attached = new HashMap<>();

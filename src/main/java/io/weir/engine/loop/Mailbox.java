@@ -15,19 +15,18 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** The queue of the engine's thread: at most 4,096 commands, and one merged fact of each kind. */
+/** The engine's input queue. It holds up to 4,096 commands. Observations of the same type are merged into one. */
 final class Mailbox {
 
     static final int CAPACITY = 4096;
 
-    /** A command and its answer. */
     record PendingCommand(Command event, CompletableFuture<Snapshot> answer) {}
 
     private final Deque<PendingCommand> commands = new ArrayDeque<>();
     private final Map<Class<? extends Fact>, Fact> facts = new LinkedHashMap<>();
     private boolean closed;
 
-    /** Queues a command. The answer fails at once if the mailbox is full or closed. */
+    /** Queues a command. The returned future fails immediately if the queue is full or closed. */
     synchronized CompletableFuture<Snapshot> put(Command command) {
         if (closed) {
             return CompletableFuture.failedFuture(closed());
@@ -97,7 +96,7 @@ final class Mailbox {
         }
     }
 
-    /** Refuses all queued and later commands. */
+    /** Fails all queued commands, and refuses any that arrive later. */
     void close() {
         synchronized (this) {
             closed = true;

@@ -8,12 +8,11 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Sends this node's decisions to its peers. The engine's thread calls it after each iteration, so it must not block.
- * The peers' facts arrive as {@link ClusterUpdate}.
+ * Sends this node's health results, circuit changes and drains to its peers. The engine's thread calls the methods
+ * after each iteration, so they must not block. Changes from peers arrive as {@link ClusterUpdate} events.
  */
 public interface Outbox {
 
-    /** For a node without peers. */
     Outbox NONE = new Outbox() {
         @Override
         public void decided(List<Decision> decisions) {}
@@ -27,9 +26,9 @@ public interface Outbox {
 
     void decided(List<Decision> decisions);
 
-    /** @param overrides the operator's health overrides; an empty value releases one */
+    /** Sends the operator's health overrides. An empty value removes a target's override. */
     void forced(Map<ProxyTarget, Optional<Boolean>> overrides);
 
-    /** @param remaining this node's remaining connections to drained targets */
+    /** Sends the number of connections that this node still has to each drained target. */
     void counted(Map<ProxyTarget, Long> remaining);
 }

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Collects the decisions of one engine iteration, and sends them to the peers afterwards. */
+/** Collects the changes of target state that one engine iteration makes, and then sends them to the peers. */
 final class PeerUpdates {
 
     private final Outbox outbox;
@@ -26,9 +26,7 @@ final class PeerUpdates {
         this.outbox = outbox;
     }
 
-    /**
-     * @param conditions the conditions after the peers' facts were applied. Later changes are this node's own decisions
-     */
+    /** Starts collecting. Any later difference from {@code conditions} counts as a change made by this node. */
     void begin(Conditions conditions) {
         checked.clear();
         failedChecks.clear();
@@ -47,8 +45,8 @@ final class PeerUpdates {
     }
 
     /**
-     * Sends the collected decisions and resets them. A circuit that was opened by failed checks is not sent, because a
-     * peer can test a reported failure with its own check, but cannot test an open circuit.
+     * Sends the collected changes and starts collecting again. If failed health checks have opened a circuit, the open
+     * circuit is not sent, because peers can verify a reported check failure but cannot verify an open circuit.
      */
     void send(State after) {
         List<Decision> decisions = new ArrayList<>(checked);

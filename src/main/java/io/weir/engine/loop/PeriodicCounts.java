@@ -34,12 +34,12 @@ final class PeriodicCounts {
     private long circuitsAt = Long.MIN_VALUE;
     private long drainsAt = Long.MIN_VALUE;
 
-    /** The configuration that was last searched for circuit breakers, so that each one is searched only once. */
+    /** The configuration for which {@code hasBreakers} was computed, to avoid searching it again on every call. */
     private Optional<Desired> searched = Optional.empty();
 
     private boolean hasBreakers;
 
-    /** The data path's numbers of targets and proxies. Removed targets are included while they have an index. */
+    /** The ids that targets and proxies have in the BPF maps. Removed targets are included until their id is freed. */
     private record Numbers(Map<Integer, Endpoint> targets, Map<String, Integer> proxies) {
         static Numbers of(Optional<ImagePlan> plan) {
             return plan.map(ImagePlan::ids)
@@ -54,7 +54,7 @@ final class PeriodicCounts {
         this.activeFlows = activeFlows;
     }
 
-    /** When the counters must be read next, or {@link Long#MAX_VALUE}. */
+    /** Returns when the counters must be read next, or {@link Long#MAX_VALUE} if nothing needs them. */
     long nextAt(State state, long now) {
         if (state.desired().isEmpty()) {
             return Long.MAX_VALUE;
@@ -75,9 +75,9 @@ final class PeriodicCounts {
     }
 
     /**
-     * Reads the counters that are due.
+     * Reads the counters for circuit breakers and drains, if their interval has passed.
      *
-     * @throws DataplaneException if the counters cannot be read. They are retried after the next interval
+     * @throws DataplaneException if the counters cannot be read. The read is retried after the next interval
      */
     Optional<Event.Counted> due(State state, Optional<ImagePlan> plan, long now) {
         if (state.desired().isEmpty()) {
@@ -100,7 +100,7 @@ final class PeriodicCounts {
                 drains ? remaining(state, numbers) : Map.of()));
     }
 
-    /** Adds this node's connection counts to an event that starts drains. Returns other events unchanged. */
+    /** If the event starts drains, adds this node's current connection counts to it. Other events are unchanged. */
     Event withConnections(Event event, State state, Optional<ImagePlan> plan) {
         return switch (event) {
             case Event.StartDrain drain -> drain.counting(connections(drain.proxy(), drain.target(), Numbers.of(plan)));
@@ -117,7 +117,7 @@ final class PeriodicCounts {
         };
     }
 
-    /** A target's connections, or 0 if they cannot be read, so that a peer's drain starts here anyway. */
+    /** Counts a target's connections. Returns 0 on a read error, so that a drain requested by a peer still starts. */
     private long connectionsOrZero(ProxyTarget target, Numbers numbers) {
         try {
             return connections(Optional.of(target.proxy()), target.endpoint(), numbers)
@@ -128,7 +128,7 @@ final class PeriodicCounts {
         }
     }
 
-    /** A target's active flows by proxy, for the given proxy or else for all. */
+    /** Counts a target's active flows by proxy name. If {@code only} is present, only that proxy is counted. */
     private Map<String, Long> connections(Optional<String> only, Endpoint target, Numbers numbers) {
         List<Integer> indices = indices(target, numbers);
         Map<Integer, Long> former = ofFormerProxies(numbers);
@@ -141,7 +141,7 @@ final class PeriodicCounts {
         return connections;
     }
 
-    /** A target's indices in the data path. Looked up once and not per proxy, because there may be a thousand. */
+    /** Finds a target's map indices. Callers reuse the result for all proxies, of which there may be a thousand. */
     private static List<Integer> indices(Endpoint target, Numbers numbers) {
         return numbers.targets().entrySet().stream()
                 .filter(entry -> entry.getValue().equals(target))
@@ -150,9 +150,9 @@ final class PeriodicCounts {
     }
 
     /**
-     * The connections with a proxy number that is no longer in use, by target index. A proxy gets a new number when its
-     * listener changes, and the old one is not stored. These connections may belong to any proxy, so all drains count
-     * them.
+     * Counts the connections whose proxy id is no longer in use, by target index. A proxy gets a new id when its
+     * listener changes, and the old id is not remembered. Such a connection could therefore belong to any proxy, so
+     * every drain of its target counts it.
      */
     private Map<Integer, Long> ofFormerProxies(Numbers numbers) {
         return activeFlows.flowsOfOtherProxies(Set.copyOf(numbers.proxies().values()));
@@ -200,7 +200,7 @@ final class PeriodicCounts {
         return state.conditions().drains().values().stream().anyMatch(PeriodicCounts::isCounted);
     }
 
-    /** Whether to count a drain's connections. That continues after a timeout, to show when the last one ends. */
+    /** Whether to count a drain's connections. Counting continues after a timeout, until no connection is left. */
     private static boolean isCounted(Drain drain) {
         return drain instanceof Drain.Draining
                 || drain instanceof Drain.TimedOut && drain.course().current() > 0;

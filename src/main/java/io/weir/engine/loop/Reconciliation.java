@@ -23,14 +23,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings the data path in line with the configuration. Each iteration applies events to the state, plans the image,
- * writes the differences, and answers commands. Used by one thread only.
+ * Keeps the data path in sync with the configuration. Each iteration applies events to the state, computes the desired
+ * map contents, writes the differences, and answers commands. Not thread-safe.
  */
 final class Reconciliation {
 
     private static final Logger LOG = LoggerFactory.getLogger(Reconciliation.class);
 
-    /** Maximum number of commands that share one plan. */
+    /** The maximum number of commands that are applied together in one update of the maps. */
     private static final int BATCH = 256;
 
     private final Installer installer;
@@ -43,7 +43,7 @@ final class Reconciliation {
     private State state = State.UNKNOWN;
     private Optional<ImagePlan> plan = Optional.empty();
     private Backoff backoff = Backoff.NONE;
-    /** Whether a network change must still be reported to the data path. */
+    /** Whether the network has changed and the data path's cached next hops have not been invalidated yet. */
     private boolean networkChanged;
 
     private long countsAt = Long.MAX_VALUE;
@@ -62,12 +62,12 @@ final class Reconciliation {
         this.peerUpdates = new PeerUpdates(outbox);
     }
 
-    /** Whether the interfaces are known. Until then, commands stay in the mailbox. */
+    /** Whether the host's interfaces are known. Until they are, commands stay queued. */
     boolean isReady() {
         return state.links().isPresent();
     }
 
-    /** The next time at which something is due without an event. */
+    /** Returns the time of the next retry or counter reading. */
     long nextAt() {
         long retryAt = Math.min(installer.retryAt(), backoff.failures() > 0 ? backoff.retryAt() : Long.MAX_VALUE);
         return Math.min(retryAt, countsAt);
@@ -82,7 +82,7 @@ final class Reconciliation {
             reportNetworkChange(now);
             commands = isReady() ? mailbox.takeCommands(BATCH) : List.of();
             List<Fact> late = commands.isEmpty() ? List.of() : mailbox.takeFacts();
-            if (!late.isEmpty()) { // a command may rely on facts that its caller sent before it
+            if (!late.isEmpty()) { // a command may depend on observations that were queued before it
                 sendToPeers();
                 fold(late, now);
             }
@@ -98,7 +98,7 @@ final class Reconciliation {
         return facts.size() + commands.size();
     }
 
-    /** Publishes a snapshot after an internal error. If that fails too, the next iteration publishes one. */
+    /** Publishes a snapshot after an internal error. If publishing fails, the next iteration tries again. */
     private void publishAfter(RuntimeException broken) {
         try {
             publish();
@@ -107,7 +107,7 @@ final class Reconciliation {
         }
     }
 
-    /** Applies the peers' facts first, so that all later changes count as this node's own decisions. */
+    /** Applies observations. Updates from peers go first, so that they are not mistaken for local changes. */
     private void fold(List<Fact> facts, long now) {
         peerUpdates.begin(state.conditions());
         for (Fact fact : facts) {
@@ -134,7 +134,7 @@ final class Reconciliation {
         }
     }
 
-    /** Reports a pending network change to the data path. After a failure, it is retried within a second. */
+    /** Invalidates the cached next hops if the network has changed. A failure is retried within a second. */
     private void reportNetworkChange(long now) {
         if (networkChanged) {
             try {
@@ -146,7 +146,7 @@ final class Reconciliation {
         }
     }
 
-    /** Reads the counters if they are due. Returns whether the state may have changed. */
+    /** Reads the data path's counters if it is time to. Returns whether the state may have changed. */
     private boolean count(long now) {
         boolean isDue = countsAt <= now;
         try {
@@ -168,7 +168,7 @@ final class Reconciliation {
         boolean retires = retirementChecks.isDue(now)
                 && plan.filter(last -> !last.retirements().since().isEmpty()).isPresent();
         if (isReady() && (factsChanged || due || retires || !commands.isEmpty() || !idle.isEmpty())) {
-            Set<Integer> first = idle; // only for the first batch, which may give idle targets new flows
+            Set<Integer> first = idle; // valid for the first batch only, after which the targets may get flows
             for (List<PendingCommand> batch : Mailbox.batches(commands)) {
                 reconcile(batch, first, now);
                 first = Set.of();
@@ -186,14 +186,14 @@ final class Reconciliation {
             Map<String, String> hookErrors = install(now);
             List<String> commandErrors = commandErrors(hookErrors);
             boolean isReportedByCaller =
-                    !accepted.isEmpty() && !commandErrors.isEmpty(); // the caller reports the failure
+                    !accepted.isEmpty() && !commandErrors.isEmpty(); // the command's caller gets the error
             if (!isReportedByCaller) {
                 hookErrors.values().forEach(message -> LOG.warn("{}", message));
             }
             if (!commandErrors.isEmpty() && mustRollBack(commands, before)) {
                 throw new DataplaneException(String.join("; ", commandErrors), 0);
             }
-            sendToPeers(); // before answering, so that the caller can store the resulting shared fact
+            sendToPeers(); // send first, so that the caller sees the shared state once it is answered
             publish();
             answer(accepted, commandErrors);
         } catch (DataplaneException refused) {
@@ -202,7 +202,7 @@ final class Reconciliation {
                 rollBack(before, now);
             }
             publish();
-            // This skips commands that accept() has refused, because a future completes only once.
+            // Commands that accept() has already refused keep their error, because a future completes only once.
             commands.forEach(command -> command.answer().completeExceptionally(refused));
         } catch (RuntimeException broken) {
             if (mustRollBack(commands, before)) {
@@ -217,7 +217,7 @@ final class Reconciliation {
                 installer.installed(), idle, () -> retirementChecks.oldestFlows(now), retirementChecks.isDue(now));
     }
 
-    /** Installs the plan, and returns the errors of hooks that newly failed, by interface. */
+    /** Writes the planned changes to the kernel. Returns new attach and detach errors, by interface name. */
     private Map<String, String> install(long now) {
         Map<String, String> hookErrors =
                 plan.isPresent() ? installer.install(plan.get().image(), now) : Map.of();
@@ -226,7 +226,7 @@ final class Reconciliation {
         return hookErrors;
     }
 
-    /** Whether a failure must be rolled back. Before the first configuration there is nothing to restore. */
+    /** Whether a failure of these commands must restore the previous configuration, if there is one. */
     private static boolean mustRollBack(List<PendingCommand> commands, State before) {
         return before.isComplete() && commands.stream().anyMatch(command -> command.event() instanceof Event.Replace);
     }
@@ -243,7 +243,7 @@ final class Reconciliation {
         }
     }
 
-    /** Applies all commands at once. If that fails, applies them one by one, so that only the faulty ones are refused. */
+    /** Applies a batch of commands. If the batch fails, retries them one by one to refuse only the faulty ones. */
     private List<PendingCommand> accept(List<PendingCommand> commands, Installed installed, long now) {
         State next = state;
         List<PendingCommand> folded = new ArrayList<>();
@@ -293,8 +293,8 @@ final class Reconciliation {
     }
 
     /**
-     * The hook errors that make a command fail. Errors on a reply interface that was only detected from the routing
-     * table are ignored, because the replies are still translated on the interface where they leave the host.
+     * Selects the attach errors that make a command fail. An error is ignored if the interface was only auto-detected
+     * as receiving replies from targets, because those replies are still translated where they leave the host.
      */
     private List<String> commandErrors(Map<String, String> hookErrors) {
         return hookErrors.entrySet().stream()

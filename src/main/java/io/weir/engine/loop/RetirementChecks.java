@@ -14,14 +14,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Checks whether removed targets and retiring interfaces still have flows. The checks are rate-limited, because each one
- * blocks the engine.
+ * Checks whether removed targets, and interfaces that have lost their listeners, still have flows. The checks are
+ * rate-limited, because each one blocks the engine's thread.
  */
 final class RetirementChecks {
 
     private static final long INTERVAL_MS = 5_000;
 
-    /** The pause after a flow table walk is at least this multiple of the walk's duration. */
+    /** After a scan of the flow table, the next scan waits at least this many times as long as the scan took. */
     private static final int PAUSE_FACTOR = 20;
 
     private final ActiveFlows flows;
@@ -48,7 +48,7 @@ final class RetirementChecks {
         }
     }
 
-    /** The indices of removed targets without flows, which can be freed. Empty unless a check is due. */
+    /** Returns the indices of removed targets that have no flows left. Returns nothing until a check is due. */
     Set<Integer> idleTargets(ImagePlan plan, State state, long now) {
         if (state.desired().isEmpty() || now < nextIdleCheck) {
             return Set.of();

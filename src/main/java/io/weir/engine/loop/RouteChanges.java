@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 
-/** Finds the routes that differ between two snapshots, whichever command has changed them. */
+/** Finds the routes that differ between two snapshots. */
 final class RouteChanges {
 
     private RouteChanges() {}
@@ -48,9 +48,9 @@ final class RouteChanges {
         }
     }
 
-    /** How a route chooses a target. */
+    /** The settings of a route that determine which target it chooses. */
     private record Choice(Group group, boolean persistent) {
-        /** Whether both choose targets alike. The order of the targets is ignored, as in a reload's report. */
+        /** Whether two routes have the same targets and options. The order of the targets is ignored. */
         boolean isLike(Choice other) {
             return equals(other)
                     || persistent == other.persistent
@@ -73,7 +73,7 @@ final class RouteChanges {
         return differing(lists.before().orElse(List.of()), lists.after().orElse(List.of()), naming);
     }
 
-    /** The items that differ between two lists. Identical objects are skipped, to avoid hashing every route. */
+    /** Pairs the changed items of two lists by name. Shared instances are skipped, to avoid hashing every route. */
     private static <T> List<Versions<T>> differing(List<T> before, List<T> after, Function<T, String> naming) {
         int[] positions = Alignment.of(before, after);
         Map<String, T> gone = new LinkedHashMap<>();

@@ -49,7 +49,7 @@ final class SnapshotPublisher {
         return latestState;
     }
 
-    /** Waits until another generation is published, the timeout expires or {@link #wake} is called. */
+    /** Waits until a newer snapshot is published, the timeout expires or {@link #wake} is called. */
     synchronized Snapshot awaitAfter(long generation, Duration timeout) throws InterruptedException {
         if (latest.generation() == generation) {
             wait(Math.max(1, timeout.toMillis()));
@@ -79,7 +79,7 @@ final class SnapshotPublisher {
         refusals++;
     }
 
-    /** Publishes the next snapshot, without waking the threads that wait for it. */
+    /** Publishes the next snapshot. Threads that wait for it continue only when {@link #wake} is called. */
     void publish(State state, Optional<ImagePlan> plan, Installer installer) {
         Snapshot before = latest;
         latestState = state;

@@ -1,6 +1,7 @@
 /**
- * The engine's loop. One thread takes commands and facts from its mailbox, applies them to the state, plans, writes the
- * differences, answers, and publishes a snapshot. Reaches the kernel only through the interfaces in {@code image}, and
- * peers through {@link io.weir.engine.loop.Outbox}.
+ * The engine's main loop. One thread takes commands and observations from a queue and applies them to the state. It
+ * then computes the desired map contents, writes the differences, answers the commands and publishes a snapshot. The
+ * loop accesses the kernel only through the interfaces in the {@code image} package, and peers only through {@link
+ * io.weir.engine.loop.Outbox}.
  */
 package io.weir.engine.loop;

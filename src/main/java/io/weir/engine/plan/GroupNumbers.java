@@ -18,13 +18,13 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Assigns numbers to groups during one plan. Equal groups share a number. A group keeps its number when its content
- * changes, so that one write switches all of its listeners and routes. That requires all of them to switch to the same
- * content; otherwise some clients would briefly reach wrong targets.
+ * Assigns the numbers by which listeners and routes refer to target groups. Equal groups share a number. A changed
+ * group keeps its number, so that one map write updates all of its listeners and routes. If only some of them change,
+ * the changed group gets a new number, because otherwise some clients would briefly reach the wrong targets.
  */
 final class GroupNumbers {
 
-    /** The maximum number of groups. The group map (bpf/abi/config_maps.h) has two entries per group. */
+    /** The maximum number of target groups. The map in bpf/abi/config_maps.h has an IPv4 and an IPv6 entry each. */
     static final int CAPACITY = 32_768;
 
     private final SharedMap.Edit<GroupKind, Integer> numbers;
@@ -35,15 +35,15 @@ final class GroupNumbers {
     private final TableNumbers tables;
     private final long now;
 
-    /** New groups with their user counts, in configuration order, so that numbers are reproducible. */
+    /** The new groups and their reference counts, in configuration order so that numbering is reproducible. */
     private final Map<GroupKind, Integer> fresh = new LinkedHashMap<>();
 
     private final Set<GroupKind> loose = new LinkedHashSet<>();
     private final Map<Integer, Set<Optional<GroupKind>>> switches = new TreeMap<>();
 
     /**
-     * @param inMaps the numbers that the kernel's maps use, including those that {@code before} lacks
-     * @param unclaimed the groups that have a number but no user yet
+     * @param inMaps the group numbers that are in use in the kernel, which may include some that {@code before} lacks
+     * @param unclaimed the groups that have a number but that no listener or route refers to yet
      */
     GroupNumbers(Ids.Groups before, Set<Integer> inMaps, Set<GroupKind> unclaimed, TableNumbers tables, long now) {
         this.inMaps = inMaps;
@@ -72,7 +72,7 @@ final class GroupNumbers {
         }
     }
 
-    /** Removes one user of a group. Call this after adding all new users, so that a group in use is never freed. */
+    /** Decrements a group's reference count. Call this after all increments, so that a used group is never freed. */
     void release(GroupKind kind) {
         if (uses.add(of(kind), -1) == 0) {
             tables.release(kind);
@@ -88,7 +88,7 @@ final class GroupNumbers {
         return number;
     }
 
-    /** Records that a listener or route with this group number moves to another group or, if empty, is removed. */
+    /** Records that a listener or route moves from this group number to group {@code to}, or is removed if empty. */
     void switches(int number, Optional<GroupKind> to) {
         if (uses.of(number) == 0) {
             switches.computeIfAbsent(number, key -> new HashSet<>()).add(to);
@@ -102,7 +102,7 @@ final class GroupNumbers {
         return gone;
     }
 
-    /** The entries of the group map for these groups. */
+    /** Returns the BPF map entries that point these groups at their Maglev tables. */
     Map<GroupKey, Slice> slices(Set<GroupKind> kinds) {
         Map<GroupKey, Slice> slices = new LinkedHashMap<>();
         for (GroupKind kind : kinds) {
@@ -115,7 +115,7 @@ final class GroupNumbers {
         return slices;
     }
 
-    /** Assigns numbers to new groups, after all claims, releases and switches. */
+    /** Frees the numbers of unused groups and numbers the new groups. Call this after all reference count changes. */
     void settle() {
         for (GroupKind kind : gone()) {
             freed.put(of(kind), now);

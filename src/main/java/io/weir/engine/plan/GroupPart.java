@@ -8,18 +8,18 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * The plan for one group of a proxy. It is reused while the group is the same object at the same listener and its
- * targets are unchanged. Compared by identity.
+ * The computed weights and tables of one target group. The next update reuses this object if the group, its listener
+ * and the state of its targets are unchanged. Instances are compared by identity.
  *
- * @param plan the targets' weights, with their reasons
- * @param targets the claimed target indices, with duplicates
- * @param persistent whether the client's address alone chooses the target
- * @param kind the group's Maglev tables; empty slices while no listener uses the group
+ * @param plan the targets' weights, with the reason for each
+ * @param targets the indices of the targets in the BPF map, possibly with duplicates
+ * @param persistent whether the target is chosen by the client's address alone
+ * @param kind the group's Maglev tables; empty while no listener uses the group
  */
 record GroupPart(
         Group group, boolean persistent, GroupPlan plan, int[] targets, GroupKind kind, List<TargetStatus> status) {
 
-    /** The {@code :max-connections} of the group's targets, by index. */
+    /** Returns the {@code :max-connections} limit of each of the group's targets, by target index. */
     Map<Integer, Integer> limits() {
         if (group.options().isEmpty()) {
             return Map.of();

@@ -37,34 +37,33 @@ import java.util.stream.IntStream;
 record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
 
     /**
-     * One address of a target.
+     * One address of a target, with its effective weight.
      *
      * @param endpoint the address and port; empty while the host name is unresolved
-     * @param keepsDatagrams whether the target keeps its UDP flows and stored clients although it has no weight
+     * @param keepsDatagrams whether the target keeps its UDP flows and persistence entries although it has no weight
      */
     record PlannedTarget(Target target, Optional<Endpoint> endpoint, Effective effective, boolean keepsDatagrams) {
 
-        /** The endpoint of a target that has an address. */
         private Endpoint place() {
             return endpoint.orElseThrow();
         }
     }
 
     /**
-     * The input for one table.
+     * The input for building one Maglev table.
      *
-     * @param members the targets, sorted by endpoint. A target with weight zero only keeps its UDP flows
+     * @param members the targets, sorted by endpoint. A target with weight zero gets no slot, but keeps its UDP flows
      * @param sizes the possible table sizes, best first
      */
     record TableDemand(List<Member> members, List<Integer> sizes, TableOrder order) {
 
-        /** Whether no target takes connections, so that there is no table. */
+        /** Whether all weights are zero, in which case the group needs no table. */
         boolean isEmpty() {
             return members.stream().allMatch(member -> member.weight() == 0);
         }
     }
 
-    /** The input of {@link Backups} and {@link Weights} for one address of a target. */
+    /** One address of a target, with the inputs from which its effective weight is computed. */
     private record Place(Target target, Optional<Endpoint> endpoint, Adjustment adjustment, Backups.Member member) {}
 
     static GroupPlan of(Group group, Proxy proxy, WeightInputs weighing, TableOrder order, State state) {
@@ -78,7 +77,7 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
         for (int position = 0; position < group.targets().size(); position++) {
             Target target = group.targets().get(position);
             List<Endpoint> endpoints = TargetEndpoints.endpoints(target, state.observed());
-            // A host name is one server, so tunnel across families only if it has no address of the VIP's family.
+            // A host name is one server. Tunnel across IP families only if no address has the VIP's family.
             if (vipFamily.isPresent()
                     && endpoints.stream().noneMatch(place -> place.address().family() == vipFamily.get())) {
                 tunnelled.addAll(endpoints);
@@ -122,8 +121,8 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
     }
 
     /**
-     * Whether a drained target keeps its persistence entries. It does even after the drain has ended, because with FTP
-     * the data proxy finishes draining long before the control proxy.
+     * Whether a drained target keeps its UDP flows and persistence entries. The entries are kept even after the drain
+     * has finished, because FTP clients need them: the data proxy finishes draining long before the control proxy.
      */
     private static boolean keepsClients(Place place, WeightInputs weighing) {
         List<Exclusion> exclusions = place.member().candidate().exclusions();
@@ -134,8 +133,8 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
     }
 
     /**
-     * Computes the effective weights separately for each address family of clients. An unresolved target counts for
-     * both.
+     * Computes the effective weights separately for IPv4 and IPv6 clients. A target whose host name is unresolved is
+     * included in both computations.
      */
     private static Effective[] effective(
             List<Place> places, Function<Endpoint, Family> clientFamily, WeightInputs weighing) {
@@ -170,14 +169,14 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
                 : state.adjustments().getOrDefault(new ProxyTarget(proxy, endpoint), Adjustment.NONE);
     }
 
-    /** Whether the endpoint can be written to the maps: a link-local address needs an existing interface. */
+    /** Whether the endpoint is usable. A link-local address is usable only if its interface exists. */
     static boolean isReachable(Endpoint endpoint, State state) {
         return endpoint.zone()
                 .map(zone -> state.links().map(links -> links.containsKey(zone)).orElse(false))
                 .orElse(true);
     }
 
-    /** The input for one family's table. An endpoint that is in the group twice gets the sum of its weights. */
+    /** Collects the weights for the IPv4 or IPv6 table. An endpoint that is listed twice gets both weights added. */
     private static TableDemand demand(
             List<PlannedTarget> targets, Function<Endpoint, Family> clientFamily, Family family, TableOrder order) {
         List<PlannedTarget> sorted = new ArrayList<>();
@@ -186,7 +185,7 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
                 sorted.add(target);
             }
         }
-        sorted.sort(Comparator.comparing(PlannedTarget::place)); // usually sorted already, so this takes linear time
+        sorted.sort(Comparator.comparing(PlannedTarget::place)); // usually already sorted, so this is cheap
         int[] configured = new int[sorted.size()];
         List<Member> members = new ArrayList<>();
         int different = 0;

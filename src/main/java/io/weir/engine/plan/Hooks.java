@@ -31,7 +31,7 @@ public final class Hooks {
         Settings.XdpMode mode = desired.settings().xdpMode();
         Map<String, Hook> hooks = new HashMap<>();
         for (String name : purposes(state, replies).keySet()) {
-            // The loopback interface has no native XDP, and its replies have partial checksums.
+            // Loopback needs TC mode, because it has no native XDP and its packets have partial checksums.
             boolean needsTc = name.equals(LOOPBACK)
                     && (isOnlyFound(state, replies, name)
                             || desired.proxies().stream().anyMatch(proxy -> proxy.option(ProxyOption.LOCAL_CLIENTS)));
@@ -51,7 +51,7 @@ public final class Hooks {
         return hooks;
     }
 
-    /** All wanted interfaces with their purposes, including interfaces that do not exist. */
+    /** Lists the interfaces to attach to, with the reasons for each. Missing interfaces are included. */
     static Map<String, Set<Purpose>> purposes(State state, ReplyPaths replies) {
         Map<String, Set<Purpose>> purposes = new TreeMap<>();
         Desired desired = state.desired().orElseThrow();
@@ -72,8 +72,9 @@ public final class Hooks {
     }
 
     /**
-     * The interfaces on which replies arrive. Loopback is needed only in a cluster, for a flow taken over from a peer
-     * together with its source address. Other replies of local targets are translated where they leave the host.
+     * Returns the interfaces on which replies from targets arrive. Loopback is included only in a cluster that uses
+     * source NAT, where this node may take over a peer's flow together with its source address. All other replies from
+     * local targets are translated where they leave the host.
      */
     private static Collection<String> replyInterfaces(Desired desired, ReplyPaths replies) {
         Set<String> names = new HashSet<>(replies.targets().keySet());
@@ -84,7 +85,6 @@ public final class Hooks {
         return names;
     }
 
-    /** The indices of the interfaces on which proxies listen. */
     static Set<Integer> listening(State state) {
         return state.desired().orElseThrow().proxies().stream()
                 .flatMap(proxy -> state.observed().interfaces(proxy).stream())
@@ -93,7 +93,7 @@ public final class Hooks {
                 .collect(Collectors.toSet());
     }
 
-    /** Whether the interface is wanted only because the routing table shows that replies arrive there. */
+    /** Whether the only reason to attach to the interface is that the routing table shows replies arriving there. */
     public static boolean isOnlyFound(State state, ReplyPaths replies, String name) {
         return state.desired().orElseThrow().settings().replyInterfaces().isEmpty()
                 && Set.of(Purpose.REPLY).equals(purposes(state, replies).get(name));
@@ -103,7 +103,7 @@ public final class Hooks {
         purposes.computeIfAbsent(name, key -> EnumSet.noneOf(Purpose.class)).add(purpose);
     }
 
-    /** The installed hook of an interface that was renamed. It stays attached until the configuration changes. */
+    /** Returns the attachment of an interface that was renamed, which is kept until the configuration changes. */
     private static Optional<Hook> renamed(State state, Image installed, String name) {
         return Optional.ofNullable(installed.hooks().get(name))
                 .filter(hook -> state.links().stream()
@@ -116,7 +116,7 @@ public final class Hooks {
                 || state.desired().orElseThrow().settings().replyInterfaces().isPresent();
     }
 
-    /** Keeps an earlier process's hooks on reply interfaces while the routing table is still unknown. */
+    /** Keeps the attachments from before a restart, until the routing table shows which interfaces get replies. */
     private static void keepInstalled(State state, Image installed, Map<String, Hook> hooks) {
         installed.hooks().forEach((name, hook) -> {
             if (exists(state, name, hook) && !installed.parameters().retiring().containsKey(hook.interfaceIndex())) {
@@ -125,7 +125,7 @@ public final class Hooks {
         });
     }
 
-    /** Whether the interface of an installed hook still exists under this name. */
+    /** Whether an attached interface still exists with the same name and index. */
     static boolean exists(State state, String name, Hook hook) {
         return link(state, name)
                 .filter(link -> link.index() == hook.interfaceIndex())

@@ -17,12 +17,12 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The data path's numbers of targets, tables, groups and proxies, including freed numbers that must not be reused yet.
- * Times are milliseconds of the engine's clock. Never modified: each plan works on a copy.
+ * The ids that targets, Maglev tables, groups and proxies have in the BPF maps, including freed ids that must not be
+ * reused yet. Times are milliseconds of the engine's clock. Instances are never modified; each update works on a copy.
  *
- * @param proxies the proxies' numbers, by name
- * @param nextProxy the next proxy number. These numbers are never reused
- * @param listenerPorts the listener ports whose bits must stay set
+ * @param proxies the proxies' ids, by name
+ * @param nextProxy the id for the next new proxy. Proxy ids are never reused
+ * @param listenerPorts the current and former listener ports that must stay marked in the port map
  */
 public record Ids(
         Targets targets,
@@ -33,11 +33,11 @@ public record Ids(
         SharedMap<PortRange, ListenerPort> listenerPorts) {
 
     /**
-     * @param ids all targets, including removed ones that may still have flows
-     * @param endpoints the same targets, by index
+     * @param ids the map index of each target, including removed targets that may still have flows
+     * @param endpoints the endpoint of each target, by map index
      * @param ports how many targets use each port
-     * @param uses how many groups use each index
-     * @param taken the indices in use
+     * @param uses how many groups refer to each map index
+     * @param taken the map indices that are in use
      */
     public record Targets(
             SharedMap<Endpoint, TargetId> ids,
@@ -47,13 +47,15 @@ public record Ids(
             BitSet taken) {}
 
     /**
-     * @param byKey the slice of each set of targets and weights
-     * @param bySlots the slice of each table's content
-     * @param uses the content and the users of each slice
+     * The allocation of Maglev tables. Each table occupies a slice of one large BPF array.
+     *
+     * @param byKey finds a table by its targets and weights
+     * @param bySlots finds a table by its contents
+     * @param uses the contents and the reference count of each table
      * @param sizes how many tables have each size
-     * @param orphans tables that were read back and have no user yet
-     * @param freed slices that a packet in flight may still read, with the time when they were freed
-     * @param space the slices in use
+     * @param orphans the tables that were found in the kernel after a restart and that no group uses yet
+     * @param freed the freed slices that a packet in flight may still read, each with the time when it was freed
+     * @param space the parts of the array that are in use
      */
     public record Tables(
             SharedMap<TableKey, Slice> byKey,
@@ -65,36 +67,33 @@ public record Ids(
             SliceSpace space) {}
 
     /**
-     * @param numbers each group's number, by its tables
-     * @param uses how many listeners and routes use each number
-     * @param freed numbers that a packet in flight may still use, with the time when they were freed
-     * @param taken the numbers in use
+     * @param numbers the id of each target group, keyed by the group's Maglev tables
+     * @param uses how many listeners and routes refer to each id
+     * @param freed the freed ids that a packet in flight may still use, each with the time when it was freed
+     * @param taken the ids that are in use
      */
     public record Groups(
             SharedMap<GroupKind, Integer> numbers, UseCounts uses, Map<Integer, Long> freed, BitSet taken) {}
 
-    /** The first valid number. The maps start zeroed, so zero means a missing entry. */
+    /** The first valid id. BPF maps start zeroed, so id 0 means that an entry is missing. */
     static final int FIRST = 1;
 
-    /** Marks a target or port that is in use. */
+    /** The value of {@code idleSince} for a target or port that is still in use. */
     static final long IN_USE = Long.MAX_VALUE;
 
     /**
-     * @param portBits the TARGET bits of the target's port. They are never cleared, because flows of a removed protocol
-     *     may still exist
+     * @param portBits the protocols that the target has ever served, as {@link PortBits}. The bits are never cleared,
+     *     because flows of a removed protocol may still exist
      * @param idleSince when the target was removed from its last group, or {@link #IN_USE}
      */
     public record TargetId(int index, int portBits, long idleSince) {}
 
-    /** @param members the sorted targets with relative weights. A target with weight zero only keeps its UDP flows */
+    /** The inputs that determine a Maglev table. A member with weight zero gets no slot but keeps its UDP flows. */
     public record TableKey(List<Member> members, int size, TableOrder order) {}
 
     public record Member(Endpoint endpoint, int weight) {}
 
-    /**
-     * @param keys the sets of targets and weights that produce this table
-     * @param uses the number of groups that use the table
-     */
+    /** A Maglev table with its reference count. {@code keys} are the inputs that produce this same table. */
     public record TableUse(Slots slots, List<TableKey> keys, int uses) {
         TableUse with(TableKey key) {
             return new TableUse(
@@ -106,7 +105,7 @@ public record Ids(
         }
     }
 
-    /** How many targets have this port, for each protocol. */
+    /** Counts the TCP and UDP targets that use one port. */
     public record PortUse(int tcp, int udp) {
         static final PortUse NONE = new PortUse(0, 0);
 
@@ -121,7 +120,7 @@ public record Ids(
         }
     }
 
-    /** Identifies a group by its two slices. A family without targets has {@link Slice#EMPTY}. */
+    /** Identifies a target group by its IPv4 and IPv6 Maglev tables. A missing table is {@link Slice#EMPTY}. */
     public record GroupKind(Slice v4, Slice v6) {
         Slice slice(Family family) {
             return family == Family.V4 ? v4 : v6;
@@ -129,25 +128,25 @@ public record Ids(
     }
 
     /**
-     * @param bits the LISTENER bits, plus the TARGET bits if targets use the port that the client connected to
+     * @param bits the port's {@link PortBits}. The target bits are set too if targets use the listener's port
      * @param targets the indices of the targets that may have flows from this port
      * @param idleSince when the port's last listener was removed, or {@link #IN_USE}
      */
     public record ListenerPort(int bits, Set<Integer> targets, long idleSince) {}
 
     /**
-     * The numbers that an earlier process left in the maps. Targets are found by endpoint, tables by content, groups by their
-     * slices, proxies by their service keys.
+     * Recovers the ids from the maps after a restart. Targets are recognized by their endpoint, Maglev tables by their
+     * contents, groups by their tables, and proxies by their listeners.
      *
-     * @param highestProxy the highest number of a proxy with connections. New proxies get higher ones, so that they do not inherit
-     *     the connections of a removed proxy
+     * @param highestProxy the highest id of a proxy with connections. New proxies get higher ids, so that they do not
+     *     inherit the connections of a removed proxy
      */
     static Ids recovered(Image image, int highestProxy, long now) {
         int nextProxy = highestProxy + FIRST;
         for (Image.Service service : image.services().values()) {
             nextProxy = Math.max(nextProxy, service.proxy() + 1);
         }
-        // A process that died may have left routes without their listener. A new proxy must not inherit them.
+        // A crash may have left routes without a listener. Skip their proxy ids, so that no new proxy inherits them.
         for (Image.Match route : image.routes().keySet()) {
             nextProxy = Math.max(nextProxy, route.proxy() + 1);
         }

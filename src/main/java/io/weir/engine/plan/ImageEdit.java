@@ -31,10 +31,10 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Builds the next image from the previous one, by removing and adding entries.
+ * Builds the next map contents from the previous ones, by removing and adding entries.
  *
- * @param groups the groups, with their numbers assigned
- * @param parts the added and removed parts
+ * @param groups the target groups, which must already have their ids
+ * @param parts the proxies, groups and routes that were added or removed
  */
 record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
 
@@ -44,8 +44,8 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
     private static final int ROUTES = 262_144;
 
     /**
-     * The limit for configured source addresses: half of their map. The rest is for addresses that Weir chooses,
-     * addresses of peers, and removed addresses that flows still use.
+     * The limit for configured source NAT addresses, which is half of their map. The other half is for addresses that
+     * Weir chooses itself, addresses of peers, and removed addresses that flows still use.
      */
     private static final int SOURCES = 128;
 
@@ -120,7 +120,6 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
         return all;
     }
 
-    /** @param proxies the parts of all proxies, changed or not */
     Map<Match, Route> routes(List<ProxyPart> proxies) {
         SharedMap.Edit<Match, Route> edit = SharedMap.copyOf(base.routes()).edit();
         Map<Match, Route> routes = new HashMap<>();

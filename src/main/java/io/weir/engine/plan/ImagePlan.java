@@ -11,18 +11,18 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The planned image and its intermediate results. The next plan reuses the results for all parts of the configuration
- * that are still the same objects, so its cost depends on the size of the change.
+ * The desired map contents, with the intermediate results from which they were computed. The next update reuses the
+ * results for all unchanged parts of the configuration, so its cost depends only on the size of the change.
  *
- * @param basis the state from which the plan was derived
- * @param parts the plan of each proxy, in configuration order
+ * @param basis the state from which the map contents were computed
+ * @param parts the results for each proxy, in configuration order
  * @param replies the interfaces on which replies of targets arrive
- * @param retirements the interfaces that stay attached for the connections of former listeners
+ * @param retirements the interfaces that stay attached for the connections of removed listeners
  */
 public record ImagePlan(
         Image image, Ids ids, State basis, List<ProxyPart> parts, ReplyPaths replies, Retirements retirements) {
 
-    /** The initial plan of a process, built from the maps that were read back. */
+    /** Creates the first plan after a start, from the map contents that were read from the kernel. */
     public static ImagePlan recovered(Image image, int highestProxy, long now) {
         return new ImagePlan(
                 image,
@@ -33,7 +33,6 @@ public record ImagePlan(
                 Retirements.recovered(image, now));
     }
 
-    /** The proxies with their planned weights. */
     public Stream<ProxyStatus> statuses() {
         return parts.stream().map(ProxyPart::status);
     }
@@ -42,7 +41,7 @@ public record ImagePlan(
         return basis == State.UNKNOWN;
     }
 
-    /** Whether exactly this plan is installed. If so, the maps contain no numbers other than the plan's. */
+    /** Whether exactly this plan is installed in the kernel, so that the maps contain no ids unknown to the plan. */
     boolean isInstalled(Image installed) {
         return !isRecovered()
                 && installed.targets() == image.targets()
@@ -51,7 +50,7 @@ public record ImagePlan(
                 && installed.routes() == image.routes();
     }
 
-    /** The proxy plans that these changes do not affect, keyed by the identity of the proxy object. */
+    /** Returns the per-proxy results that these changes do not affect, keyed by proxy instance. */
     Map<Proxy, ProxyPart> unaffectedParts(ObservedChanges difference) {
         Map<Proxy, ProxyPart> unaffected = new IdentityHashMap<>(parts.size());
         Predicate<Proxy> touched = difference.touched();

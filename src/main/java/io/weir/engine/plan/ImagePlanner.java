@@ -29,13 +29,13 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * {@code image = derive(desired, observed, ids, now)}: plans the image. Pure, so that tests can read the plan of a
- * configuration. An instance makes one plan: it reuses the plans of unchanged proxies, allocates numbers and tables for
- * new and changed ones, and then releases those of removed ones.
+ * Computes the desired contents of the BPF maps from the engine's state, without side effects. Each instance computes
+ * one update. It reuses the results for unchanged proxies, allocates ids and Maglev tables for new and changed proxies,
+ * and then releases those of removed proxies.
  */
 public final class ImagePlanner {
 
-    /** The hash seed for the choice of a target, the same on all nodes. */
+    /** The seed of the hash that chooses a target. It is fixed, so that all nodes choose the same target. */
     private static final int SEED = 0;
 
     private final State state;
@@ -79,11 +79,11 @@ public final class ImagePlanner {
     }
 
     /**
-     * Plans the image for a state.
+     * Computes the desired map contents for a state.
      *
-     * @param state a {@linkplain State#isComplete complete} state
+     * @param state a state in which the configuration and the interfaces are known
      * @param now the time in milliseconds
-     * @throws RefusedException with {@code NO_ROOM} if the image does not fit into the data path's maps
+     * @throws RefusedException with {@code NO_ROOM} if the configuration does not fit into the maps
      */
     public static ImagePlan derive(State state, ImagePlan previous, Installed installed, long now) {
         return new ImagePlanner(state, previous, installed, now).plan();
@@ -111,7 +111,7 @@ public final class ImagePlanner {
         return plan(ids, goneSlices, listenerPorts.changed());
     }
 
-    /** Allocates numbers and tables. This precedes all releases, so that a number in use is never briefly freed. */
+    /** Allocates ids and tables. This runs before any release, so that an id in use is never briefly freed. */
     private void claim(Map<Proxy, ProxyPart> unaffected, Map<String, Integer> proxies) {
         Map<String, ProxyPart> changed = changed(unaffected);
         for (Proxy proxy : desired.proxies()) {
@@ -127,7 +127,7 @@ public final class ImagePlanner {
         forEachUse(proxyParts.proxies().added(), proxyParts.routes().added(), groups::claim);
     }
 
-    /** The previous plans of changed and removed proxies, by name. */
+    /** Returns the previous results for the proxies that were changed or removed, by proxy name. */
     private Map<String, ProxyPart> changed(Map<Proxy, ProxyPart> unaffected) {
         Set<ProxyPart> kept = Collections.newSetFromMap(new IdentityHashMap<>());
         for (Proxy proxy : desired.proxies()) {
@@ -150,14 +150,14 @@ public final class ImagePlanner {
         forEachUse(proxyParts.proxies().removed(), proxyParts.routes().removed(), groups::release);
     }
 
-    /** Visits a group once per use: as a proxy's default group, or as the group of a route key. */
+    /** Calls the visitor once for each reference to a target group, from a proxy's default group or a route key. */
     private static void forEachUse(List<ProxyPart> proxies, List<RoutePart> routes, Consumer<GroupKind> visitor) {
         proxies.forEach(part -> visitor.accept(part.defaultGroup().kind()));
         routes.forEach(
                 route -> route.keys().forEach(_ -> visitor.accept(route.group().kind())));
     }
 
-    /** Records which group replaces which, so that a new group can inherit the old number. */
+    /** Records which new target group replaces which old one, so that the new group can inherit the old id. */
     private void switchGroups() {
         Map<ServiceKey, GroupKind> listeners = new HashMap<>();
         Map<Match, GroupKind> routes = new HashMap<>();
@@ -179,7 +179,7 @@ public final class ImagePlanner {
                     .forEach(key ->
                             groups.switches(groups.of(route.group().kind()), Optional.ofNullable(routes.get(key))));
         }
-        if (!isPreviousInstalled) { // the maps may differ from the previous plan, so consult both
+        if (!isPreviousInstalled) { // the kernel may not match the previous plan, so check both
             for (Image image : List.of(previous.image(), installed.image())) {
                 image.services()
                         .forEach((key, service) ->

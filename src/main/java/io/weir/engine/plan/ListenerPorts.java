@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Updates the listener port bits during one plan. The data path recognizes packets of established flows by the
- * listener's port. So a port's bits stay set until no flow is left on any target that its proxies ever used.
+ * Updates the bits that mark listener ports in the port map. The data path needs these bits to recognize packets of
+ * established flows. The bits of a removed listener therefore stay set until all targets that it used have no flows.
  */
 final class ListenerPorts {
 
@@ -42,9 +42,10 @@ final class ListenerPorts {
     }
 
     /**
-     * @param added the plans of the added proxies
-     * @param claimed the target indices that they use, by listener port
-     * @param gone the freed target indices, which have no flows
+     * Marks the ports of new listeners, and unmarks the ports of removed listeners that have no flows left.
+     *
+     * @param claimed the indices of the targets that the added proxies use, by listener port
+     * @param gone the target indices that were just freed
      */
     void settle(List<ProxyPart> added, Map<PortRange, Set<Integer>> claimed, Set<Integer> gone) {
         for (ProxyPart part : added) {
@@ -108,8 +109,8 @@ final class ListenerPorts {
     }
 
     /**
-     * Recovers the ports from the maps of an earlier process. Adjacent ports with the same bits are merged into a range
-     * if the settings map marks their block as containing ranges.
+     * Recovers the listener ports from the maps after a restart. The port map stores single ports, so adjacent ports
+     * with the same bits are merged into a range, if the settings map says that their 1,024-port block has a range.
      */
     static SharedMap<PortRange, ListenerPort> recovered(Image image, long now) {
         Map<PortRange, ListenerPort> found = new HashMap<>();
@@ -135,9 +136,7 @@ final class ListenerPorts {
         return (ranges >>> port / PORTS_IN_BIT & 1) != 0;
     }
 
-    /**
-     * The {@code ranges} mask of the settings map: one bit for each block of 1,024 ports that overlaps a port range.
-     */
+    /** Computes a mask with one bit for each block of 1,024 ports that overlaps a listener's port range. */
     static long ranges(SharedMap<PortRange, ListenerPort> ports) {
         long[] ranges = {0};
         ports.forEach((range, listener) -> {
@@ -150,7 +149,6 @@ final class ListenerPorts {
         return ranges[0];
     }
 
-    /** Ports whose bits have changed. */
     BitSet changed() {
         return changed;
     }

@@ -21,7 +21,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The observations that have changed since the last plan. Unaffected proxy plans are reused.
+ * What has changed outside the proxies' own configuration since the last update. Only affected proxies are recomputed.
  *
  * @param links the added, removed and changed interfaces
  * @param hosts the host names whose addresses have changed
@@ -71,7 +71,7 @@ public record ObservedChanges(
         return links.isEmpty() && hosts.isEmpty() && targets.isEmpty() && !balancing && !sources;
     }
 
-    /** The proxies whose listeners, routes or weights may have changed. */
+    /** Returns a test for whether a proxy's listeners, routes or weights may be affected by these changes. */
     public Predicate<Proxy> touched() {
         if (isNone()) {
             return proxy -> false;
@@ -88,7 +88,7 @@ public record ObservedChanges(
                 || proxy.sniRoutes().stream().anyMatch(route -> concerns(route.group()));
     }
 
-    /** Whether the changes affect the proxy's listener. A listener with a VIP does not depend on interfaces. */
+    /** Whether an interface change affects the proxy's listener. A listener with a VIP is never affected. */
     private boolean concernsListener(Proxy proxy) {
         Listen listen = proxy.listen();
         return listen.address().isEmpty()
@@ -106,7 +106,7 @@ public record ObservedChanges(
         return balancing || concerns(group) || !targets.isEmpty() && mayHaveChanged(name.proxy(), group);
     }
 
-    /** Whether a target of the group may have changed. Assumed for host names, whose addresses are unknown here. */
+    /** Whether the weight of a target in the group may have changed. Always true if the group uses host names. */
     private boolean mayHaveChanged(String proxy, Group group) {
         return group.targets().stream().anyMatch(target -> switch (target.destination()) {
             case Destination.Fixed fixed -> targets.contains(new ProxyTarget(proxy, fixed.endpoint()));

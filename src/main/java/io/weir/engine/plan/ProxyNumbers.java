@@ -16,15 +16,15 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Assigns numbers to proxies. A proxy keeps the number that its listener has in the maps. If its interface was missing
- * for a while, it gets its previous number, provided the maps do not use it. A proxy that moves to another listener
- * gets a new number, because routes are keyed by the number and must not change while the old listener exists.
+ * Assigns the ids that proxies have in the BPF maps. A proxy keeps the id that is stored with its listener. A proxy
+ * whose interface was temporarily missing gets its previous id back, if the maps do not use it. A proxy whose listener
+ * changes gets a new id, because routes are keyed by the id and the old listener still needs its routes.
  */
 final class ProxyNumbers {
 
     private ProxyNumbers() {}
 
-    /** @param unaffected the reused proxy plans, which keep their numbers */
+    /** @param unaffected the unchanged proxies, which keep their ids */
     static Map<String, Integer> assign(
             State state, Map<Proxy, ProxyPart> unaffected, ImagePlan previous, Installed installed) {
         List<Proxy> proxies = state.desired().orElseThrow().proxies();
@@ -71,8 +71,8 @@ final class ProxyNumbers {
     }
 
     /**
-     * The service keys for each VIP, or for each existing interface. A single port has one key, and a range has
-     * several.
+     * Returns the map keys of a proxy's listeners, for each VIP or each existing interface. A single port needs one
+     * key, and a port range needs several.
      */
     static List<ServiceKey> serviceKeys(Proxy proxy, State state) {
         List<ServiceKey> keys = new ArrayList<>();

@@ -8,10 +8,10 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The plan for one proxy. It is reused while the proxy is the same object and no observation affects it. Otherwise only
- * its unchanged groups and routes are reused.
+ * The computed map entries of one proxy. The next update reuses this object if nothing that affects the proxy has
+ * changed. Otherwise it reuses only the unchanged groups and routes.
  *
- * @param listeners the service keys; empty if the proxy's interface does not exist
+ * @param listeners the map keys of the listeners; empty if the proxy's interface does not exist
  * @param defaultGroup the group for connections that match no route
  * @param routes the source routes, in configuration order
  * @param sniRoutes the SNI routes, in configuration order

@@ -31,8 +31,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Builds each proxy's part of a plan, and collects the proxy, group and route parts that were added or removed. For a
- * changed proxy, only its changed groups and routes are planned again.
+ * Computes the map entries of each proxy, and records which proxies, groups and routes were added or removed. For a
+ * changed proxy, only the changed groups and routes are recomputed.
  */
 final class ProxyParts {
 
@@ -47,7 +47,6 @@ final class ProxyParts {
     private final Changes<RoutePart> routes = new Changes<>();
     private final Map<PortRange, Set<Integer>> claimed = new HashMap<>();
 
-    /** The parts that a plan adds and removes. */
     record Changes<T>(List<T> added, List<T> removed) {
         Changes() {
             this(new ArrayList<>(), new ArrayList<>());
@@ -73,7 +72,7 @@ final class ProxyParts {
         return routes;
     }
 
-    /** The claimed target indices, by listener port. */
+    /** Returns the indices of the targets that the recomputed groups use, by listener port. */
     Map<PortRange, Set<Integer>> claimed() {
         return claimed;
     }
@@ -93,7 +92,7 @@ final class ProxyParts {
         return new ProxyPlanner(proxy, number, Optional.empty()).part();
     }
 
-    /** Plans a proxy again, because its configuration, interfaces, addresses or weights have changed. */
+    /** Recomputes a proxy's map entries, after its configuration, interfaces, addresses or weights have changed. */
     ProxyPart changed(Proxy proxy, int number, ProxyPart before) {
         if (!before.proxy().listen().equals(proxy.listen())) {
             removed(before);
@@ -103,7 +102,6 @@ final class ProxyParts {
         return new ProxyPlanner(proxy, number, Optional.of(before)).part();
     }
 
-    /** Plans one proxy. */
     private final class ProxyPlanner {
         private final Proxy proxy;
         private final int number;
@@ -111,12 +109,12 @@ final class ProxyParts {
         private final List<ServiceKey> listeners;
         private final WeightInputs weighing;
 
-        /** Whether the inputs of the weights have changed, so that unchanged groups must be planned again too. */
+        /** Whether a setting that affects weights has changed, so that even unchanged groups must be recomputed. */
         private final boolean hasNewWeightInputs;
-        /** Caches the plan of each group object, because several routes may share one. */
+        /** Caches the computed weights of each target group, because several routes may share one group. */
         private final Map<Group, GroupPlan> plans = new IdentityHashMap<>();
 
-        /** The plans of groups with session persistence, which need different tables. */
+        /** A separate cache for groups with session persistence, because their Maglev tables are different. */
         private final Map<Group, GroupPlan> persistentPlans = new IdentityHashMap<>();
 
         private final Set<RouteKey> keys = new HashSet<>();
@@ -160,7 +158,7 @@ final class ProxyParts {
             return part;
         }
 
-        /** Whether any route's source is a host name. Skips unchanged routes if the previous plan had no host name. */
+        /** Whether any source route matches a host name. If none did before, only the changed routes are examined. */
         private boolean hasHosts(int[] positions) {
             boolean all = before.filter(ProxyPart::hasHosts).isPresent();
             for (int i = 0; i < positions.length; i++) {
@@ -183,9 +181,8 @@ final class ProxyParts {
                     && before.listeners().isEmpty() == listeners.isEmpty()
                     && !before.hasHosts()
                     && !hasHosts;
-            boolean holds = sameKeys
-                    && !hasNewWeightInputs
-                    && difference.isNone(); // whether unchanged routes can reuse their plans
+            boolean holds =
+                    sameKeys && !hasNewWeightInputs && difference.isNone(); // if true, unchanged routes are reused
             List<RoutePart.OfSource> made = new ArrayList<>(positions.length);
             for (int i = 0; i < positions.length; i++) {
                 if (positions[i] < 0) {
@@ -229,7 +226,7 @@ final class ProxyParts {
             return part;
         }
 
-        /** @param sameKeys whether an unchanged route object has the same keys as before */
+        /** @param sameKeys whether the route's previous map keys are still valid and can be reused */
         private RoutePart.OfSource route(SourceRoute route, Optional<RoutePart.OfSource> last, boolean sameKeys) {
             List<Cidr> prefixes = state.observed().prefixes(route.source());
             List<RouteKey> own = sameKeys && last.isPresent() ? last.get().keys() : keys(prefixes);
@@ -258,8 +255,8 @@ final class ProxyParts {
         }
 
         /**
-         * @param same whether {@code served} is the same as in the previous plan
-         * @param served whether a listener or route uses the group. An unused group gets no tables
+         * @param same whether the value of {@code served} is unchanged since the previous update
+         * @param served whether a listener or route uses the group. An unused group gets no Maglev tables
          */
         private GroupPart group(
                 Group group,
@@ -297,7 +294,7 @@ final class ProxyParts {
             return targets.isKnown(endpoint) ? targets.index(endpoint) : 0;
         }
 
-        /** Allocates the indices of a group's targets. One whose interface is missing only keeps an existing index. */
+        /** Allocates map indices for a group's targets. A link-local target without its interface gets no new index. */
         private int[] claim(GroupPlan plan) {
             int bits = PortBits.target(proxy.listen().protocols());
             int[] indices = plan.targets().stream()
@@ -313,7 +310,7 @@ final class ProxyParts {
         }
     }
 
-    /** The {@code :max-connections} of the targets of a proxy, by their indices. */
+    /** Returns the {@code :max-connections} limit of each of a proxy's targets, by target index. */
     private static Map<Integer, Integer> limits(
             GroupPart defaultGroup, List<RoutePart.OfSource> routes, List<RoutePart.OfName> named) {
         Map<Integer, Integer> limits = new HashMap<>(defaultGroup.limits());

@@ -9,16 +9,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the targets whose replies arrive on each interface.
+ * Counts how many targets send their replies through each interface.
  *
- * @param paths the interface of each target, as it was counted; compared by identity
+ * @param paths the interface of each target at the time of counting. A different map instance causes a recount
  * @param targets the number of targets, by interface name
  */
 public record ReplyPaths(Optional<Map<Endpoint, String>> paths, Map<String, Integer> targets) {
 
     static final ReplyPaths UNKNOWN = new ReplyPaths(Optional.empty(), Map.of());
 
-    /** @param changed the target indices whose endpoints have changed */
+    /** @param changed the map indices of the targets that were added or removed */
     static ReplyPaths of(State state, ImagePlan previous, Ids ids, Set<Integer> changed) {
         if (state.paths().isEmpty()) {
             return UNKNOWN;

@@ -14,25 +14,26 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Tracks <em>retiring</em> interfaces. An interface that has lost its last listener takes no new connections, but stays
- * attached until its connections have ended. Flow records do not name their interface, so it waits for every flow that
- * may use it: those that began before it retired, of proxies that listened there or were removed.
+ * Tracks <em>retiring</em> interfaces, which have lost their last listener but stay attached until their connections
+ * have ended. Flow records do not name their interface, so an interface waits for every flow that might use it. These
+ * are the flows that began before it retired, and whose proxy either listened there or has been removed.
  *
  * @param listeners the existing proxies that listen or have listened on each attached interface, by interface index
- * @param since when each retiring interface began to retire, by interface index
- * @param inherited the interfaces that an earlier process attached. Any proxy with a flow from that time may have
- *     listened there
- * @param startedAt when this process made its first plan
+ * @param since when each retiring interface lost its last listener, by interface index
+ * @param inherited the interfaces that were attached before this process started. Their former listeners are unknown,
+ *     so any proxy with a flow from that time counts as one
+ * @param startedAt when this process first computed the map contents
  */
 public record Retirements(
         Map<Integer, Set<Integer>> listeners, Map<Integer, Long> since, Set<Integer> inherited, long startedAt) {
 
-    /**
-     * A margin for a flow's age, because ages are whole seconds and flows can still begin until the plan is installed.
-     */
+    /** A margin added to flow ages, which are whole seconds. It also covers flows that begin during an update. */
     private static final long MARGIN_MS = 2_000;
 
-    /** Recovers retiring interfaces from the maps. These store no time, so each waits for all flows older than now. */
+    /**
+     * Recovers from the maps which interfaces stay attached only for old connections. The maps do not store when an
+     * interface lost its listeners, so each interface waits for all flows that exist now.
+     */
     static Retirements recovered(Image image, long now) {
         Map<Integer, Set<Integer>> retiring = image.parameters().retiring();
         Map<Integer, Long> since = new HashMap<>();
@@ -44,8 +45,8 @@ public record Retirements(
     }
 
     /**
-     * @param proxies the numbers of all proxies, by name
-     * @param wanted the hooks that are needed for listeners or replies, or that an operator has requested
+     * @param proxies the ids of all proxies, by name
+     * @param wanted the attachments that are needed for listeners or replies, or that an operator has requested
      */
     Retirements next(
             State state, Map<String, Integer> proxies, Map<String, Hook> wanted, Installed installed, long now) {
@@ -100,19 +101,19 @@ public record Retirements(
         return listening;
     }
 
-    /** The numbers of the proxies that have a flow of at least this age. */
+    /** Returns the ids of the proxies that have a flow of at least this age. */
     private static Stream<Integer> withFlowsOlderThan(long ageMs, Map<Integer, Duration> oldest) {
         return oldest.entrySet().stream()
                 .filter(flow -> flow.getValue().toMillis() + MARGIN_MS >= ageMs)
                 .map(Map.Entry::getKey);
     }
 
-    /** The hooks of the retiring interfaces, by name. */
+    /** Returns the attachments that are kept only for the connections of removed listeners, by interface name. */
     Map<String, Hook> hooks(State state) {
         Map<String, Hook> hooks = new HashMap<>();
         state.links().orElse(Map.of()).forEach((name, link) -> {
             if (since.containsKey(link.index())) {
-                // The loopback interface has no native XDP.
+                // The loopback interface does not support native XDP, so it uses TC mode.
                 XdpMode mode = name.equals(Hooks.LOOPBACK)
                         ? XdpMode.TC
                         : state.desired().orElseThrow().settings().xdpMode();
@@ -122,7 +123,7 @@ public record Retirements(
         return hooks;
     }
 
-    /** See {@link Image.Parameters#retiring}. */
+    /** Maps each interface that stays attached only for old connections to the proxies that listened there. */
     public Map<Integer, Set<Integer>> retiring() {
         Map<Integer, Set<Integer>> retiring = new HashMap<>(listeners);
         retiring.keySet().retainAll(since.keySet());

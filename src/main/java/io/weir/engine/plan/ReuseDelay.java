@@ -5,10 +5,10 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
 
-/** How long freed numbers wait before they are reused. */
+/** Defines how long a freed id or table in the BPF maps must stay unused before it is allocated again. */
 public final class ReuseDelay {
 
-    /** The delay for groups and slices, far longer than the microseconds for which a packet can still use them. */
+    /** The reuse delay for group ids and tables. A packet in flight can refer to them for only microseconds. */
     static final long IN_FLIGHT_MS = 2_000;
 
     private static final Duration TARGET = Duration.ofSeconds(60);
@@ -16,11 +16,12 @@ public final class ReuseDelay {
     private ReuseDelay() {}
 
     /**
-     * The delay for a target's index: at least twice the SYN timeout, because half-open flows do not count as active.
+     * Returns the reuse delay for a target's index. It is at least twice the SYN timeout, because half-open flows refer
+     * to the index but are not counted as active.
      */
     static long targetMs(Settings settings) {
         Duration syn = settings.timeouts().syn();
-        Duration halfOpen = syn.plus(syn); // multipliedBy would load BigDecimal, which costs 20 ms at startup
+        Duration halfOpen = syn.plus(syn); // multipliedBy() would load BigDecimal, adding 20 ms to startup
         return (halfOpen.compareTo(TARGET) > 0 ? halfOpen : TARGET).toMillis();
     }
 
@@ -28,7 +29,7 @@ public final class ReuseDelay {
         return since != Ids.IN_USE && now - since >= delayMs;
     }
 
-    /** The target indices whose delay is over. Each can be freed once it has no flows left. */
+    /** Returns the target indices whose reuse delay has expired. Each can be freed once it has no flows left. */
     public static Set<Integer> waiting(Ids ids, Settings settings, long now) {
         long delayMs = targetMs(settings);
         Set<Integer> indices = new HashSet<>();

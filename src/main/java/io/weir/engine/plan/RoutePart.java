@@ -8,12 +8,12 @@ import io.weir.engine.image.Image.SniKey;
 import io.weir.model.SourceRoute;
 import java.util.List;
 
-/** The plan for one route. Compared by identity. */
+/** The computed map entries of one route. Instances are compared by identity. */
 sealed interface RoutePart {
 
     GroupPart group();
 
-    /** The route's map keys, except duplicates of an earlier route's keys. Empty if the proxy has no listener. */
+    /** Returns the route's map keys, omitting any that an earlier route has. Empty if the proxy has no listener. */
     List<? extends Match> keys();
 
     record OfSource(SourceRoute route, GroupPart group, List<RouteKey> keys, RouteStatus status) implements RoutePart {}

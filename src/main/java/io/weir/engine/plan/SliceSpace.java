@@ -4,13 +4,13 @@ import io.weir.engine.image.Image.Slice;
 import java.util.BitSet;
 import java.util.OptionalInt;
 
-/** Allocates ranges of the slots array, first fit. */
+/** A first-fit allocator for the BPF array that holds all Maglev tables. */
 final class SliceSpace {
 
-    /** The capacity of the slots map (bpf/abi/config_maps.h). */
+    /** The number of entries in the BPF array of Maglev slots (see bpf/abi/config_maps.h). */
     static final int CAPACITY = 4_194_304;
 
-    /** The space that tables of any size may use. The rest is reserved for small tables. */
+    /** Large Maglev tables may fill the array only up to this many entries. The rest is reserved for small tables. */
     private static final int FOR_ANY = CAPACITY / 2;
 
     private static final int FOR_SMALL = CAPACITY / 4 * 3;
@@ -53,7 +53,7 @@ final class SliceSpace {
         return after <= (size <= SMALLEST ? CAPACITY : size <= SMALL ? FOR_SMALL : FOR_ANY);
     }
 
-    /** The lowest offset with this many free entries. */
+    /** Returns the lowest offset at which this many consecutive entries are free. */
     OptionalInt find(int size) {
         int offset = taken.nextClearBit(0);
         int end = taken.nextSetBit(offset);

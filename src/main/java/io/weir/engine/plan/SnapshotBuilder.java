@@ -19,24 +19,23 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.ToIntFunction;
 
-/** Builds the parts of a snapshot from a plan. */
+/** Builds the proxy, target and interface statuses that a snapshot reports. */
 public final class SnapshotBuilder {
 
     private static final String RETIRING = "no listener is left; it is detached when its connections have ended";
 
     private SnapshotBuilder() {}
 
-    /** The attached hooks and the errors of failed hooks, by interface name. */
+    /** The successful attachments and the attach errors, both by interface name. */
     public record HookOutcome(Map<String, Dataplane.Attachment> attached, Map<String, String> failures) {}
 
-    /** The name of each proxy, by its number in the data path. */
     public static Map<Integer, String> proxyNames(ImagePlan plan) {
         Map<Integer, String> names = new HashMap<>();
         plan.parts().forEach(part -> names.put(part.number(), part.proxy().name()));
         return Collections.unmodifiableMap(names);
     }
 
-    /** A proxy's status. Its routes are views, because copying ten thousand of them for one change would be slow. */
+    /** Builds a proxy's status. The route lists are views, because copying ten thousand routes would be slow. */
     static ProxyStatus proxy(
             Proxy proxy,
             int number,
@@ -51,7 +50,7 @@ public final class SnapshotBuilder {
                 MappedList.of(sniRoutes, RoutePart.OfName::status));
     }
 
-    /** @param index gives a target's index, or 0 if it has none */
+    /** @param index returns a target's index in the BPF map, or 0 if it has none */
     static List<TargetStatus> targets(GroupPlan plan, ToIntFunction<Endpoint> index) {
         return plan.targets().stream()
                 .map(target -> new TargetStatus(

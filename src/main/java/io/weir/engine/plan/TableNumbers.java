@@ -22,7 +22,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.ToIntFunction;
 
-/** Finds or builds the Maglev table for each set of targets and weights, during one plan. */
+/** Finds or builds the Maglev table for each set of targets and weights. An instance is used for one update. */
 final class TableNumbers {
 
     private final SharedMap.Edit<TableKey, Slice> tables;
@@ -38,8 +38,8 @@ final class TableNumbers {
     private final long now;
 
     /**
-     * @param inMaps the slices that the kernel's maps use, including those that {@code before} lacks
-     * @param indices gives the index of each claimed target
+     * @param inMaps the tables that are in use in the kernel, which may include some that {@code before} lacks
+     * @param indices returns the map index of each target
      */
     TableNumbers(Ids.Tables before, Collection<Slice> inMaps, long now, ToIntFunction<Endpoint> indices) {
         this.indices = indices;
@@ -64,15 +64,13 @@ final class TableNumbers {
         installed.forEach(search::take);
     }
 
-    /**
-     * The slice of the table with these members; {@link Slice#EMPTY} if there are none.
-     */
+    /** Finds or builds the Maglev table for these targets. Returns {@link Slice#EMPTY} if all weights are zero. */
     Slice of(TableDemand demand) {
         if (demand.isEmpty()) {
             return Slice.EMPTY;
         }
         for (int size : demand.sizes()) {
-            // Hashing the key of a large group is slow, so skip sizes that no table has.
+            // Skip the lookup if no existing table has this size, because hashing a large group's key is slow.
             Slice known =
                     sizes.containsKey(size) ? tables.get(new TableKey(demand.members(), size, demand.order())) : null;
             if (known != null) {
@@ -89,7 +87,7 @@ final class TableNumbers {
         return slice;
     }
 
-    /** Reuses a table with equal content, such as one left by an earlier process, or else allocates a new one. */
+    /** Finds an existing table with the same contents, such as one from before a restart, or allocates a new table. */
     private Slice findOrAllocate(TableDemand demand) {
         Map<Integer, Slots> filled = new HashMap<>();
         for (int size : demand.sizes()) {
@@ -163,7 +161,7 @@ final class TableNumbers {
         }
     }
 
-    /** Frees unused tables. Their slices are reused after {@link ReuseDelay#IN_FLIGHT_MS}. */
+    /** Frees the unused tables. Their space can be reused after {@link ReuseDelay#IN_FLIGHT_MS}. */
     Ids.Tables settled() {
         for (Slice slice : touched) {
             TableUse use = uses.get(slice);
@@ -187,7 +185,7 @@ final class TableNumbers {
         freed.put(slice, now);
     }
 
-    /** The slices whose reference counts may have changed. */
+    /** Returns the tables whose reference counts may have changed. */
     Set<Slice> touched() {
         return touched;
     }

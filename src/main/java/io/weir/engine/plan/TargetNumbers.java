@@ -11,7 +11,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
-/** Assigns and frees the indices of targets, during one plan. */
+/** Allocates and frees the indices that targets have in the BPF target map. An instance is used for one update. */
 final class TargetNumbers {
 
     /** The capacity of the target map (bpf/abi/config_maps.h). */
@@ -27,7 +27,7 @@ final class TargetNumbers {
     private final Set<Integer> changed = new LinkedHashSet<>();
     private final Set<Integer> changedPorts = new LinkedHashSet<>();
 
-    /** @param inMaps the indices that the kernel's maps use, including those that {@code before} lacks */
+    /** @param inMaps the target indices in use in the kernel, which may include some that {@code before} lacks */
     TargetNumbers(Ids.Targets before, Set<Integer> inMaps) {
         targets = before.ids().edit();
         endpoints = before.endpoints().edit();
@@ -40,7 +40,7 @@ final class TargetNumbers {
     /**
      * Increments a target's reference count, and returns the target's index.
      *
-     * @param portBits the TARGET bits of the protocols that the target serves
+     * @param portBits the protocols that the target serves, as {@link PortBits}
      */
     int claim(Endpoint endpoint, int portBits) {
         TargetId before = targets.get(endpoint);
@@ -100,7 +100,7 @@ final class TargetNumbers {
         return target.index();
     }
 
-    /** Frees the unused indices whose reuse delay is over and that have no flows, and returns them. */
+    /** Frees the indices of removed targets that have no flows and whose reuse delay is over, and returns them. */
     Set<Integer> settle(Set<Integer> idle, long delayMs, long now) {
         for (int index : released) {
             Endpoint endpoint = endpoints.get(index);
@@ -125,12 +125,12 @@ final class TargetNumbers {
         return gone;
     }
 
-    /** Indices with changed endpoints. */
+    /** Returns the indices that were allocated or freed in this update. */
     Set<Integer> changed() {
         return changed;
     }
 
-    /** Target ports whose use has changed. */
+    /** Returns the ports that have gained or lost a target in this update. */
     Set<Integer> changedPorts() {
         return changedPorts;
     }

@@ -19,22 +19,22 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Checks whether a configuration fits into the maps, by planning it for an empty data path as if all its interfaces
- * existed. Adding up sizes would not work, because tables are shared and shrink when space is short.
+ * Checks whether a configuration fits into the BPF maps, by computing the map contents as if all of its interfaces
+ * existed. Simply adding up sizes would not work, because Maglev tables are shared, and shrink when space is short.
  */
 public final class TrialPlan {
 
-    /** 240.0.0.0, the start of the reserved range that supplies placeholder addresses for host names. */
+    /** 240.0.0.0, the start of a reserved IPv4 range from which host names get placeholder addresses. */
     private static final int STAND_INS = 0xf000_0000;
 
     private TrialPlan() {}
 
-    /** Describes what does not fit into the data path, ignoring host names. Empty if everything fits. */
+    /** Describes what does not fit into the maps, ignoring targets with host names. Empty if everything fits. */
     public static Optional<String> shortage(Desired desired) {
         return shortage(desired, Map.of());
     }
 
-    /** Like {@link #shortage(Desired)}, but with one address for each host name. Empty if there are no host names. */
+    /** Describes what would not fit if each host name had one address. Empty if all fits or there are no names. */
     public static Optional<String> shortageWithNames(Desired desired) {
         Map<String, List<IpAddress>> names = new HashMap<>();
         desired.proxies().stream()

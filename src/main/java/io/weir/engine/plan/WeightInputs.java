@@ -8,7 +8,7 @@ import io.weir.model.Settings;
 import io.weir.model.WhenNoTarget;
 import io.weir.policy.Backups;
 
-/** The settings that determine the weights and tables of a proxy's groups, apart from the targets themselves. */
+/** The proxy settings that affect how the weights and Maglev tables of the proxy's target groups are computed. */
 record WeightInputs(
         WhenNoTarget whenNoTarget,
         boolean hasTunnel,
@@ -30,8 +30,8 @@ record WeightInputs(
     }
 
     /**
-     * Whether the client's address alone chooses a group's target. That also applies with stored persistence, because a
-     * client's first connections must reach the same target before any entry is stored.
+     * Whether the target is chosen by hashing only the client's address. This is also needed with a persistence table,
+     * because a new client's parallel connections must reach the same target before the table has an entry.
      *
      * @param isPersistent the group's own {@code :session-persistence}
      */

@@ -7,21 +7,21 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The server to which a client is pinned. It has ages instead of timestamps, because the clocks of hosts differ.
+ * Pins a client to a server. The entry has ages instead of timestamps, because the clocks of hosts differ.
  *
  * @param server the server, with the port of the client's latest connection. Empty if an operator has cleared the
- *     entry, which is replicated too
- * @param age the time since that connection, or since the entry was cleared
+ *     entry; cleared entries are kept so that they can be replicated
+ * @param age the time since the client's latest connection, or since the entry was cleared
  * @param left the time until the entry expires
  */
 public record PersistenceEntry(Key key, Optional<Endpoint> server, Duration age, Duration left) {
 
-    /** @param group see {@link io.weir.model.StoredPersistence#groupNumber} */
+    /** @param group the id of the persistence group, whose proxies share their entries */
     public record Key(int group, Cidr client) {}
 
     /**
-     * Merges two entries; the newer one wins. If it is a cleared entry, or if both name the same host, the result gets
-     * the later of the two expiry times.
+     * Merges two entries for one client by keeping the newer one. If the newer entry was cleared, or if both entries
+     * name the same host, the result gets the later of the two expiry times.
      */
     public PersistenceEntry merged(PersistenceEntry other) {
         PersistenceEntry younger = other.age.compareTo(age) < 0 ? other : this;

@@ -14,15 +14,15 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * Keeps the persistence tables of all nodes equal. When a peer's link comes up, it gets the whole table, and then this
- * node's changes in periodic rounds. A link delivers all frames or goes down, so nothing is acknowledged. Between
- * rounds, a peer knows a new client only from its replicated connection.
+ * Replicates the session persistence table between all nodes. A peer gets the whole table when its link comes up, and
+ * then gets this node's changes at intervals. Nothing is acknowledged, because a link either delivers all frames or
+ * goes down. Until the next update, a peer knows about a new client only from that client's replicated flow.
  */
 public final class PersistenceExchange {
-    /** The maximum number of frames sent at once, so that flows on the same link do not wait behind a whole table. */
+    /** The maximum number of frames sent at once, so that a large table does not delay flow replication. */
     private static final int FRAMES_IN_ROUND = 16;
 
-    /** Rounds overlap by more than one tick of the data path's clock, so that no change is missed. */
+    /** Each update also resends the changes of this much earlier time, because the data path's clock is coarse. */
     private static final long OVERLAP_MS = 20;
 
     private final PersistenceTable table;
@@ -32,7 +32,7 @@ public final class PersistenceExchange {
         private final Predicate<byte[]> link;
         private final Deque<byte[]> waiting = new ArrayDeque<>();
 
-        /** The start of the last round that queued entries for this peer; empty before the first. */
+        /** When entries were last collected for this peer; empty if it has not been sent the table yet. */
         private OptionalLong sentAt = OptionalLong.empty();
 
         Peer(Predicate<byte[]> link) {
@@ -59,9 +59,9 @@ public final class PersistenceExchange {
     }
 
     /**
-     * Removes expired entries and sends changes to the peers. Must be called by one thread only.
+     * Removes expired entries and sends changed entries to the peers. Only one thread may call this.
      *
-     * @param clock the time in milliseconds
+     * @param clock supplies the time in milliseconds
      */
     public void round(LongSupplier clock) {
         long began = clock.getAsLong();
@@ -82,7 +82,7 @@ public final class PersistenceExchange {
         flush();
     }
 
-    /** Sends more of the frames that the last round has queued. */
+    /** Sends the next few queued frames to each peer. */
     public void flush() {
         for (Peer peer : peers.values()) {
             for (int i = 0;

@@ -14,14 +14,15 @@ import java.util.Optional;
 import java.util.stream.Gatherers;
 
 /**
- * The wire format of persistence entries. A frame has a version byte with the top bit set, unlike any flow frame,
- * and then entries:
+ * The wire format of persistence entries. A frame starts with a version byte whose top bit is set, which tells it
+ * apart from flow frames. The entries follow, with sizes in bytes:
  *
  * <pre>
  * group (4)  client's address  prefix length (1)  server's address  [port (2)]  age (4)  time left (4)
  * </pre>
  *
- * An address is its length (1) and its bytes. A cleared entry has a server of length 0, and no port. Times are unsigned milliseconds.
+ * Each address is preceded by its length (1). A cleared entry has an empty server address and no port. Times are
+ * unsigned milliseconds.
  */
 public final class PersistenceFrames {
     private static final byte VERSION = (byte) 0x81;
@@ -30,7 +31,7 @@ public final class PersistenceFrames {
 
     private PersistenceFrames() {}
 
-    /** Whether a frame on a flow link holds persistence entries, of any version. */
+    /** Whether a frame contains session persistence entries rather than flows, which use the same link. */
     public static boolean isPersistenceFrame(byte[] frame) {
         return frame.length > 0 && frame[0] < 0;
     }
@@ -70,7 +71,7 @@ public final class PersistenceFrames {
 
     private static List<PersistenceEntry> entries(ByteBuffer in) {
         List<PersistenceEntry> entries = new ArrayList<>();
-        in.get(); // skips the version byte
+        in.get(); // skip the version byte
         while (in.hasRemaining()) {
             PersistenceEntry.Key key = new PersistenceEntry.Key(
                     in.getInt(), new Cidr(IpAddress.ofBytes(Frames.bytes(in)), in.get() & 0xff));

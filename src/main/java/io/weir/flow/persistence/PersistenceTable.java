@@ -14,9 +14,9 @@ public interface PersistenceTable {
      */
     void sweep(BiConsumer<PersistenceEntry, Duration> visitor);
 
-    /** Merges a peer's entries into the table, as far as they fit. This does not count as a change by this node. */
+    /** Merges a peer's entries into the table while there is space. Merged entries do not count as local changes. */
     void merge(List<PersistenceEntry> received);
 
-    /** Clears the servers of these entries. */
+    /** Unpins the clients of these entries from their servers. */
     void clear(List<PersistenceEntry> entries);
 }
